@@ -20,19 +20,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Parses {@code features.txt}, and generates a {@link Preset} (the sizes and enabled operations of a small model) for
- * any combination of its features. The file has a section for each <em>feature</em>, such as swap, and for each
- * <em>part</em>, a piece that features share. A feature or part is <em>present</em> if the preset includes it.
+ * any combination of its features. The file has a section for each <em>feature</em>, such as {@code swap}. What several
+ * features share is in a section called a <em>part</em>, such as {@code LARGE} for large folios. A section is
+ * <em>present</em> if the preset includes it.
  *
- * <p>Most lines are {@link Rule}s. In {@code off mmap len!=1 if !LARGE}, the key is {@code off}, the one item is
- * {@code mmap len!=1}, and the condition is that the part LARGE is absent. The key {@code uses} makes more parts
- * present, {@code size} sets bounds, {@code set} sets options, and {@code on} and {@code off} switch operations.
+ * <p>Most lines are {@link Rule}s, which begin with a key: {@code uses} makes more sections present, {@code size} sets
+ * sizes, {@code set} sets kernel options, and {@code on} and {@code off} enable and disable operations.
  */
 final class FeatureTable {
     static final String FILE = "features.txt";
 
     /** The part that is always present. */
     private static final String BASE = "BASE";
-    /** A part without lines, which is present if a preset has three or more features. */
+    /** A part without lines, for use in conditions. It is present in presets of three or more features. */
     private static final String MANY = "MANY";
 
     private static final Pattern SPACES = Pattern.compile(" +");
@@ -41,8 +41,8 @@ final class FeatureTable {
             Set.of("mms", "vas", "pages", "slots", "tags", "data", "offsets", "order", "cont", "tag-pages");
 
     /**
-     * A line of the table. It applies if all its conditions hold. The first condition is the line's own section; the
-     * others have the form {@code A} (present), {@code !A} (absent) or {@code A|B} (either present).
+     * A line such as {@code off mmap len!=1 if !LARGE}: a key, a list of items, and conditions that must all hold. A
+     * condition is {@code A} (present), {@code !A} (absent) or {@code A|B}. The first is always the line's own section.
      */
     private record Rule(String key, List<String> items, List<String> conditions) {
         boolean appliesTo(Set<String> present) {
@@ -99,7 +99,7 @@ final class FeatureTable {
             case "feature" -> {
                 String[] nameAndAbout = SPACES.split(words[1], 2); // feature NAME description
                 beginSection(nameAndAbout[0]);
-                features.put(section, new Feature(section, nameAndAbout[1], "")); // a "needs" line fills in the ""
+                features.put(section, new Feature(section, nameAndAbout[1], /* needs= */ "")); // set by a later line
             }
             case "needs" -> features.computeIfPresent(section, (name, old) -> new Feature(name, old.about(), words[1]));
             case "never" -> {
@@ -168,13 +168,14 @@ final class FeatureTable {
         Set<String> enabled = new HashSet<>(items("on", present));
         off.forEach(enabled::remove); // removes only the items that name a whole operation
 
+        // A Preset enables whole paths: the path "reclaim" stands for all operations reclaim.*. So first enable the
+        // path of each wanted operation, and then disable the unwanted operations and argument values.
         Set<String> paths = enabled.stream()
-                .map(name -> TableText.operation(name).path()) // the path of reclaim.unmap is reclaim
-                .filter(Preset.MORE::contains) // keep the optional paths; all others are always on
+                .map(name -> TableText.operation(name).path())
+                .filter(Preset.MORE::contains) // the other paths need no enabling
                 .collect(Collectors.toUnmodifiableSet());
         Preset unrestricted =
                 new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
-        // A path such as reclaim enables all operations reclaim.*, so the unwanted ones must be disabled singly.
         Set<String> disabled = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
             if (unrestricted.isOn(kind.path()) && !enabled.contains(kind.name())) {
@@ -189,19 +190,19 @@ final class FeatureTable {
         return new Preset(unrestricted.name(), unrestricted.theme(), bounds, paths, Set.copyOf(disabled));
     }
 
-    /** The features and the parts that they use. Unconditional {@code uses} lines go first: others may test them. */
+    /** The sections that are present for these features. */
     private Set<String> withParts(List<String> names) {
         Set<String> present = new HashSet<>(names);
         present.add(BASE);
         if (names.size() > 2) {
             present.add(MANY);
         }
-        for (Rule rule : rules) {
+        for (Rule rule : rules) { // first the "uses" lines without an "if", since an "if" may test what they add
             if (rule.key().equals("uses") && rule.conditions().size() == 1 && rule.appliesTo(present)) {
                 present.addAll(rule.items());
             }
         }
-        present.addAll(items("uses", present));
+        present.addAll(items("uses", present)); // now also those with an "if"
         return present;
     }
 

@@ -21,10 +21,10 @@ public final class Features {
     /** The names of {@link #ALL}. */
     public static final List<String> NAMES = ALL.stream().map(Feature::name).toList();
 
-    /** The features for which a user can write a <em>design</em>: a mechanism of their own that is then checked. */
+    /** The features whose kernel code a user can replace with a mechanism of their own, to have it checked. */
     public static final List<String> SUBJECTS = List.of("swap", "tag-storage", "contpte");
 
-    /** The features that copy, move, change or remove the PTEs of any of the {@link #SUBJECTS}. */
+    /** The features that copy, move, change or remove PTEs. Each of the {@link #SUBJECTS} must cope with them. */
     public static final List<String> PTE_CHANGES = List.of("fork", "mremap", "mprotect", "zap", "migration", "swapoff");
 
     private static final Map<List<String>, Preset> GENERATED = new ConcurrentHashMap<>();
@@ -59,8 +59,9 @@ public final class Features {
     }
 
     /**
-     * Returns the features in a preset's name, ignoring a {@link Widening} prefix and suffixes such as {@code @bbml3}.
-     * The list is empty if the name is not a combination of features.
+     * Returns the features in a preset's name, without any prefix or suffix. For example,
+     * {@code wide-3mms-swap+fork@linux-6.12} has swap and fork. The list is empty if the name is not a combination of
+     * features.
      */
     public static List<String> in(String presetName) {
         String combination = Widening.originalName(presetName).replaceFirst("@.*", "");

@@ -12,16 +12,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The swap and large folio operations that each Linux release lacks. The specification allows the behaviour of all
- * releases. A suffix in a preset's name, as in {@code tiny-large-swap-in@linux-7.3}, restricts the preset to one
- * release.
+ * releases. A <em>preset</em> is a named configuration of the model: its size and its enabled operations. A suffix in
+ * its name, as in {@code tiny-large-swap-in@linux-7.3}, disables the operations that one release lacks.
  *
- * <p>Each constant has its name, and then what it lacks: whole operations ({@code large-reuse}), or one value of an
- * argument ({@code split into=2}).
+ * <p>Each constant lists the release's name, and then what the release lacks: whole operations ({@code large-reuse}),
+ * or one value of an argument ({@code split into=2}, a split into folios of order 2).
  */
 public enum LinuxRelease {
     /**
-     * No PTE batches, no swap-in or reuse of large folios, and a read swaps in read-only. Splits go to order 0 and
-     * never remap to the zero page.
+     * No PTE batches, and no swap-in or reuse of large folios. A read fault always maps a swapped-in page read-only. A
+     * split always gives order-0 folios, and never replaces a page with the zero page.
      */
     LINUX_6_1(
             "linux-6.1",
@@ -68,10 +68,10 @@ public enum LinuxRelease {
     private final String text;
     private final Set<String> lacking;
 
-    /** The names of the operations that {@link #lacking} mentions. {@link #takes} accepts any other at once. */
+    /** The names of the operations that {@link #lacking} mentions. They give {@link #takes} a fast path. */
     private final Set<String> restrictedOperations;
 
-    /** @param lacking the disabled operations, in the format of {@link Preset#frozen} */
+    /** @param lacking the operations and argument values that the release lacks */
     LinuxRelease(String text, String... lacking) {
         this.text = text;
         this.lacking = Set.of(lacking);
@@ -121,18 +121,18 @@ public enum LinuxRelease {
     }
 
     private Preset restrict(Preset preset) {
-        Profile generic = preset.bounds().profile();
+        Profile original = preset.bounds().profile(); // the kernel's configuration
         // The operation flush-slot drains the swap slot cache, so a release without it has no such cache.
-        boolean hasSlotCache = generic.slotCache() && !lacking.contains("flush-slot");
+        boolean hasSlotCache = original.slotCache() && !lacking.contains("flush-slot");
         Profile releaseProfile = new Profile(
-                generic.save(), hasSlotCache, generic.device(), generic.scrub(), generic.claim(), generic.cpu());
-        Set<String> frozen = new HashSet<>(preset.frozen());
-        frozen.addAll(lacking);
+                original.save(), hasSlotCache, original.device(), original.scrub(), original.claim(), original.cpu());
+        Set<String> disabled = new HashSet<>(preset.frozen()); // frozen: what the preset disables already
+        disabled.addAll(lacking);
         return new Preset(
                 preset.name() + "@" + text,
                 preset.theme(),
                 preset.bounds().withProfile(releaseProfile),
                 preset.paths(),
-                Set.copyOf(frozen));
+                Set.copyOf(disabled));
     }
 }

@@ -12,31 +12,34 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides whether the features of a generated preset <em>meet</em> in a state: all of them are at work on the same page
- * of one process. A search of {@code swap+fork} that never reaches such a state has not tested the combination.
+ * Decides whether some features, such as swap and fork, <em>meet</em> in a state of the model: all of them are at work
+ * on the same page of one process. A search of the model {@code swap+fork} has tested that combination only if it
+ * reaches such a state.
  *
- * <p>Each feature has a <em>sign</em>, a predicate on a {@link UserPage}. A process runs only one call at a time, so
- * the lasting effect of a call counts as a sign too, such as a page's new address after mremap.
+ * <p>Each feature has a <em>sign</em>: a test of whether it is at work on a given page. Two features such as mremap and
+ * mprotect can never be in progress together, since a process makes one system call at a time. So a sign also accepts
+ * the lasting effect of an earlier call, such as a page's new address after mremap.
  */
 public final class Meeting {
     /**
-     * The features that can act on a PTE without a folio. If a preset has only these, they must meet where the zero
-     * page is mapped. Other features may meet the page that has replaced it.
+     * The features that need no folio, and so can act on a PTE that maps the zero page. If zero-page is combined only
+     * with these, its sign is that the zero page is mapped now. Any other feature needs a real page. The sign of
+     * zero-page then also accepts a page that has replaced the zero page, or is about to be replaced by it.
      */
     private static final Set<String> WITHOUT_FOLIO = Set.of("zero-page", "fork", "mremap", "mprotect", "zap", "mlock");
 
     private final List<Predicate<UserPage>> signs;
 
     /**
-     * The meeting of these features.
+     * Prepares to test whether these features meet.
      *
-     * @throws IllegalArgumentException if one is unknown
+     * @throws IllegalArgumentException if a feature is unknown
      */
     public Meeting(List<String> features) {
         this.signs = features.stream().map(feature -> sign(feature, features)).toList();
     }
 
-    /** Whether there are features, and all are at work on one page. */
+    /** Whether all the features are at work on one page in the state {@code m}. False if there are no features. */
     public boolean happensIn(Machine m) {
         if (signs.isEmpty()) {
             return false;
@@ -52,7 +55,8 @@ public final class Meeting {
     }
 
     private boolean happensOn(UserPage page) {
-        if (page.pte() == null && page.frame() == null && page.slot() == null) {
+        boolean isEmpty = page.pte() == null && page.frame() == null && page.slot() == null;
+        if (isEmpty) {
             return false;
         }
         for (Predicate<UserPage> sign : signs) {
@@ -63,6 +67,7 @@ public final class Meeting {
         return true;
     }
 
+    /** The sign of one feature, when it is part of the combination {@code features}. */
     private static Predicate<UserPage> sign(String feature, List<String> features) {
         return switch (feature) {
             case "swap", "async-swap", "adi" -> page -> page.slot() != null;
@@ -75,9 +80,9 @@ public final class Meeting {
             case "migration" -> page -> page.folioIs(folio -> folio.lock() == FolioLock.MIGRATION);
             case "swapoff" -> UserPage::isInSwapoff;
 
-            case "shmem" -> page -> page.offset() != null;
+            case "shmem" -> page -> page.offset() != null; // the page has an offset in the shmem file
             case "split" -> UserPage::isIsolatedForSplit;
-            case "thp" -> page -> page.space().leafOf(page.va()) != null;
+            case "thp" -> page -> page.space().leafOf(page.va()) != null; // a PMD maps the page
             case "collapse" -> UserPage::isCollapsed;
             case "zero-page" -> WITHOUT_FOLIO.containsAll(features) ? UserPage::mapsZeroPage : UserPage::usesZeroPage;
             case "madv-free" -> UserPage::isFreedLazily;

@@ -17,15 +17,16 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A named configuration of the model: its size, and the operations that are enabled. An exhaustive search tries every
- * enabled step in every state. With all operations, even a tiny model has too many states for that, so each preset
- * picks a few.
+ * A named configuration of the model: its size, and the operations that are enabled. A <em>step</em> is an operation
+ * with values for its arguments. An exhaustive search tries every enabled step in every state. With all operations,
+ * even a tiny model has too many states for that, so each preset picks a few.
  *
  * <p>Operations are enabled by kernel <em>path</em>, the part of an operation's name before the dot: the path
  * {@code reclaim} has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values are
  * then disabled again. These are called <em>frozen</em>.
  *
- * @param name such as {@code tiny-swap}; the part before the dash is the family
+ * @param name such as {@code tiny-swap} for a hand-written preset, or {@code swap+fork} for a preset that is generated
+ *     from the features swap and fork
  * @param theme a one-line description
  * @param bounds the size
  * @param paths the enabled paths beyond {@link #CORE}
@@ -56,7 +57,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
             "swapoff",
             "unuse");
 
-    /** The path that reserves memory for tags on demand. It is enabled exactly if the bounds have regions for that. */
+    /** The path of dynamic tag storage. It is enabled if, and only if, the bounds have regions of such storage. */
     public static final String STORAGE = "storage";
 
     /** The kernel paths that a preset must enable explicitly. */
@@ -81,7 +82,8 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /**
-     * This preset tied to one model of CPU, whose name is added after an {@code @}, as in {@code contpte+zap@bbml3}.
+     * This preset tied to one model of CPU. The name gets the CPU as a suffix: {@code contpte+zap} becomes
+     * {@code contpte+zap@bbml3} for a CPU with break-before-make level 3.
      */
     public Preset onlyOn(Cpu cpu) {
         return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
@@ -97,9 +99,13 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return new Preset(name, theme, bounds, paths, disabled);
     }
 
-    /** Whether a search adds races to the steps. It does so only with contpte, which {@code cont() > 1} tests. */
+    /** Whether a search adds races to the steps. Races are modelled only for contpte. */
     public boolean hasRaces() {
-        return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
+        return hasContpte() && !frozen.contains(Raced.ARGUMENT);
+    }
+
+    private boolean hasContpte() {
+        return bounds.cont() > 1; // the number of PTEs in a contpte block
     }
 
     /**
@@ -107,12 +113,13 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
      * and its name has no CPU suffix.
      */
     public boolean runsOnAnyCpu() {
-        return bounds.cont() > 1 && !name.contains("@" + bounds.profile().cpu().text());
+        return hasContpte() && !name.contains("@" + bounds.profile().cpu().text());
     }
 
     /**
-     * Returns the <em>alphabet</em>: all steps that a search of this preset may try. There is one list for each of
-     * {@link Ops#KINDS}, with every enabled combination of arguments. The list of a disabled kind is empty.
+     * Returns the <em>alphabet</em>: all steps that a search of this preset may try. There is one list for each
+     * operation in {@link Ops#KINDS}, with every enabled combination of arguments. A disabled operation has an empty
+     * list.
      */
     public List<List<Op>> alphabet() {
         List<List<Op>> kinds = new ArrayList<>();
@@ -122,19 +129,22 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return kinds;
     }
 
-    /** Whether a kind of operation is enabled; some values of its arguments may still be disabled. */
+    /** Whether an operation is enabled; some values of its arguments may still be disabled. */
     public boolean enables(OpKind kind) {
         return !frozen.contains(kind.name()) && isOn(kind.path());
     }
 
     /**
-     * Returns the <em>letter</em> for a step: the member of an {@link #alphabet} that stands for it. An alphabet has no
-     * races, so a race is removed. For a step that saves tags, an alphabet has only two variants: no allocation fails,
-     * or all do ({@link Op.Alloc#FAILS}). So a failure of just some allocations is replaced by {@code FAILS}.
+     * Returns the member of an {@link #alphabet} that stands for this step. An alphabet lacks two details, which are
+     * therefore removed. First, it has no races. Second, when a step saves tags, either all its allocations succeed or
+     * all fail. So "only the second allocation fails" becomes "all fail" ({@link Op.Alloc#FAILS}).
      */
     public static Op letterOf(Op step) {
-        Op alone = Raced.without(step);
-        return alone instanceof SavesTags save && save.tagalloc().injects() ? save.withTagalloc(Op.Alloc.FAILS) : alone;
+        Op withoutRace = Raced.without(step);
+        if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) { // some allocation is to fail
+            return save.withTagalloc(Op.Alloc.FAILS);
+        }
+        return withoutRace;
     }
 
     /** The arguments of which some values are disabled, such as {@code mmap len}. */
@@ -161,7 +171,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
                 || (path.equals(STORAGE) && !bounds.regions().isEmpty());
     }
 
-    /** Whether pages are written to swap. */
+    /** Whether pages are written to swap: anonymous pages by the path reclaim, or shmem pages by the path pageout. */
     public boolean swapsOut() {
         boolean swapsAnonymousPages = !frozen.contains("reclaim.writeback");
         return swapsAnonymousPages || (isOn("pageout") && !frozen.contains("pageout.writepage"));
@@ -186,7 +196,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return Objects.toString(value, "none").toLowerCase(Locale.ROOT);
     }
 
-    /** The part of the name before the dash. */
+    /** The part of the name before the first dash, such as {@code tiny}. The whole name if it has no dash. */
     public String family() {
         int dash = name.indexOf('-');
         return dash < 0 ? name : name.substring(0, dash);

@@ -20,10 +20,20 @@ import java.util.regex.Pattern;
  * Parses {@code presets.txt}, which has the hand-written presets. A <em>preset</em> is a named configuration of the
  * model: its sizes ({@link Bounds}) and its enabled operations.
  *
- * <p>Each preset is a row with its name and sizes, followed by indented lines. {@code about} describes the preset,
- * {@code on} enables kernel paths, and {@code off} disables operations or argument values.
+ * <p>Each preset is a row with its name, sizes and kernel configuration, followed by indented lines:
  *
- * <p>There are three other kinds of line. {@code group} names a list of operations, for use in {@code off} lines.
+ * <pre>
+ * # name       mms vas pages slots granules tags data  swap
+ * tiny-mremap    1   3     2     1        1    2    1  sync-direct
+ *     about  mremap racing with swap-out and swap-in
+ *     on     mremap
+ *     off    SWAPOFF, madvise, mmap mte=no
+ * </pre>
+ *
+ * <p>{@code on} enables kernel paths. A path is a set of operations with a common prefix, such as {@code mremap} and
+ * {@code mremap.move-pte}. {@code off} disables single operations or argument values.
+ *
+ * <p>There are three other kinds of line. {@code group} gives a name, such as SWAPOFF above, to a list of operations.
  * {@code alias} gives an old name of a preset. {@code twins} names enlarged copies of presets, which {@link Widening}
  * derives.
  */
@@ -43,7 +53,8 @@ final class PresetTable {
             "sparc", new Profile(SaveAt.UNMAP, /* slotCache= */ false, Device.SYNC, /* scrub= */ true));
 
     /**
-     * How many data pages have their tags in one page. Hardware has {@link Region#RATIO}, too many for a small model.
+     * How many data pages have their tags in one page of tag storage. The ratio of real hardware, {@link Region#RATIO},
+     * is too large for a small model.
      */
     static final int RATIO = 4;
 
@@ -52,8 +63,11 @@ final class PresetTable {
 
     private static final Pattern SPACES = Pattern.compile(" +");
 
+    /** For each group's name, its operations, separated by commas. */
     private final Map<String, String> groups = new HashMap<>();
+    /** For each old name of a preset, the current name. */
     private final Map<String, String> aliases = new HashMap<>();
+
     private final List<Preset> presets = new ArrayList<>();
     private final List<String> twins = new ArrayList<>();
 
@@ -74,7 +88,7 @@ final class PresetTable {
         return List.copyOf(presets);
     }
 
-    /** The names of the presets that {@code twins} lines define. They form the family {@code wide}. */
+    /** The names of the enlarged presets that {@code twins} lines define, such as {@code wide-3mms-swap+fork}. */
     List<String> twins() {
         return List.copyOf(twins);
     }
@@ -124,15 +138,15 @@ final class PresetTable {
         };
     }
 
-    /** Parses a row: the name, seven sizes, the swap profile, and any number of further bounds as {@code key=value}. */
+    /** Parses a row: the name, seven sizes, a key of {@link #PROFILES}, and optional bounds as {@code key=value}. */
     private static Bounds bounds(String[] row) {
-        int mms = Integer.parseInt(row[1]);
-        int vas = Integer.parseInt(row[2]);
-        int pages = Integer.parseInt(row[3]);
-        int slots = Integer.parseInt(row[4]);
-        int granules = Integer.parseInt(row[5]);
-        int tags = Integer.parseInt(row[6]);
-        int data = Integer.parseInt(row[7]);
+        int mms = Integer.parseInt(row[1]); // processes
+        int vas = Integer.parseInt(row[2]); // virtual pages per process
+        int pages = Integer.parseInt(row[3]); // page frames
+        int slots = Integer.parseInt(row[4]); // swap slots
+        int granules = Integer.parseInt(row[5]); // tags per page
+        int tags = Integer.parseInt(row[6]); // possible values of a tag
+        int data = Integer.parseInt(row[7]); // possible values of a page's data
         String profileName = row[PROFILE_COLUMN];
         Profile profile = TableText.require(PROFILES.get(profileName), "unknown swap profile " + profileName);
         Bounds bounds = new Bounds(mms, vas, pages, slots, granules, tags, data, profile);
@@ -145,10 +159,11 @@ final class PresetTable {
 
     private static Bounds withOptionalBound(Bounds bounds, String key, String value) {
         return switch (key) {
-            case "offsets" -> bounds.withOffsets(Integer.parseInt(value));
-            case "order" -> bounds.withOrder(Integer.parseInt(value));
-            case "devices" -> bounds.withDevices(Integer.parseInt(value));
-            case "cont" -> bounds.withCont(Integer.parseInt(value));
+            case "offsets" -> bounds.withOffsets(Integer.parseInt(value)); // pages of the shmem file
+            case "order" -> bounds.withOrder(Integer.parseInt(value)); // the largest order of a folio
+            case "devices" -> bounds.withDevices(Integer.parseInt(value)); // swap devices
+            case "cont" -> bounds.withCont(Integer.parseInt(value)); // PTEs in a contpte block
+            // The regions say which frames hold the tags of which pages.
             case "regions" ->
                 bounds.withRegions(
                         TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));
@@ -170,8 +185,8 @@ final class PresetTable {
     }
 
     /**
-     * Parses an {@code off} line to the format of {@link Preset#frozen}. A group is replaced by its operations, and a
-     * list of argument values by one entry for each value.
+     * Parses an {@code off} line to the set of what it disables ({@link Preset#frozen}). A group is replaced by its
+     * operations. An item such as {@code mmap len=1|3} becomes {@code mmap len=1} and {@code mmap len=3}.
      */
     private Set<String> disabled(String list, Bounds bounds) {
         Set<String> expanded = new HashSet<>();

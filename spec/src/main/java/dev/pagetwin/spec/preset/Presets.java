@@ -8,16 +8,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds presets by name. There are three sorts:
+ * Finds presets by name. A <em>preset</em> is a configuration of the model: its size, and the operations that are
+ * enabled. There are three sorts:
  *
  * <ul>
- *   <li>generated from {@link Features}, such as {@code swap+fork};
+ *   <li>generated from a combination of {@link Features}, such as {@code swap+fork};
  *   <li>enlarged from a generated preset by {@link Widening}, such as {@code wide-3mms-swap+fork};
  *   <li>written by hand in {@code presets.txt}, such as {@code tiny-swap}.
  * </ul>
  *
- * <p>A <em>family</em> is a named group of presets, such as {@code pairs} or {@code tiny}. A counterexample file names
- * its preset only for the reader; a replay uses the bounds that the file lists.
+ * <p>A <em>family</em> is a named group of presets. The families {@code pairs} and {@code triples} combine two or three
+ * features, {@code core} has some of the pairs, and {@code wide} has the enlarged presets. A hand-written preset
+ * belongs to the family with which its name begins, such as {@code tiny} or {@code medium}.
  */
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
@@ -38,14 +40,17 @@ public final class Presets {
     private Presets() {}
 
     /**
-     * The presets of random tests: the hand-written ones, each pair with fork or one of the {@link Features#SUBJECTS},
-     * and the triples. The other pairs would add nothing but run time, since the hand-written {@code medium} presets
-     * enable all operations.
+     * The presets of random tests: the hand-written presets, some of the pairs, and the triples. A pair is included if
+     * it has fork, swap, tag-storage or contpte. The other pairs would only add run time, since the hand-written
+     * {@code medium} presets enable all operations anyway.
      */
     public static List<Preset> forRandomTests() {
         return ForRandomTests.PRESETS;
     }
 
+    /**
+     * Whether the list has a <em>subject</em>, a feature whose code a user can replace: swap, tag-storage or contpte.
+     */
     private static boolean hasSubject(List<String> features) {
         return !Collections.disjoint(features, Features.SUBJECTS);
     }
@@ -57,13 +62,13 @@ public final class Presets {
                 .toList();
     }
 
-    /** The presets of {@code model-checked.tsv}: the {@link #exhaustible} ones, and then the family wide. */
+    /** The presets whose results {@code model-checked.tsv} records: {@link #exhaustible}, and then the family wide. */
     public static List<Preset> modelChecked() {
         return Stream.concat(exhaustible().stream(), members(Widening.FAMILY).stream())
                 .toList();
     }
 
-    /** The names of families, features and hand-written presets, for suggestions. */
+    /** The names of families, features and hand-written presets, to suggest to a user who has mistyped one. */
     public static List<String> names() {
         List<String> names = new ArrayList<>(List.of("pairs", "triples", "core", Widening.FAMILY));
         names.addAll(Features.NAMES);
@@ -72,24 +77,27 @@ public final class Presets {
     }
 
     /**
-     * The preset with this name, or null. Suffixes choose a release ({@code @linux-6.12}) and a CPU ({@code @bbml3}).
+     * The preset with this name, or null. A suffix restricts the preset to a Linux release ({@code @linux-6.12}) or to
+     * a model of CPU ({@code @bbml3}). A name may have both suffixes.
      */
     public static @Nullable Preset named(String name) {
         int suffixStart = name.lastIndexOf('@');
         if (suffixStart < 0) {
-            return withoutSuffix(TABLE.resolve(name));
+            return withoutSuffix(TABLE.resolve(name)); // resolve replaces an old name with the current one
         }
-        Preset generic = named(name.substring(0, suffixStart));
-        if (generic == null) {
+        Preset unrestricted = named(name.substring(0, suffixStart));
+        if (unrestricted == null) {
             return null;
         }
-        Cpu cpu = Cpu.named(name.substring(suffixStart + 1));
+        String suffix = name.substring(suffixStart + 1);
+        Cpu cpu = Cpu.named(suffix);
         if (cpu != null) {
-            return generic.runsOnAnyCpu() ? generic.onlyOn(cpu) : null;
+            // A CPU can be chosen only once, and only for a preset with contpte.
+            return unrestricted.runsOnAnyCpu() ? unrestricted.onlyOn(cpu) : null;
         }
         // The suffix is no CPU, so it must be a release. A preset can have only one release.
-        boolean hasRelease = generic.name().contains("@linux");
-        return hasRelease ? null : LinuxRelease.restrict(generic, name.substring(suffixStart + 1));
+        boolean hasRelease = unrestricted.name().contains("@linux");
+        return hasRelease ? null : LinuxRelease.restrict(unrestricted, suffix);
     }
 
     private static @Nullable Preset withoutSuffix(String name) {
@@ -99,7 +107,7 @@ public final class Presets {
                 return null;
             }
             Preset generated = Features.preset(features);
-            Widening widening = Widening.in(name);
+            Widening widening = Widening.in(name); // the rule that enlarges the preset, if the name begins with wide-
             return widening == null ? generated : widening.twinOf(generated);
         }
         return HAND_WRITTEN.stream()
@@ -142,11 +150,13 @@ public final class Presets {
     public static List<Preset> members(String family) {
         return switch (family) {
             case "pairs" -> Features.pairs(pair -> true);
-            // The pairs of a feature that users can design (a subject) with shmem or with a change of PTEs.
+            // Each pair joins a subject with shmem, or with a feature that changes PTEs, such as fork. A subject is
+            // always listed first in its pair.
             case "core" ->
                 Features.pairs(pair ->
                         hasSubject(pair) && (Features.PTE_CHANGES.contains(pair.get(1)) || pair.contains("shmem")));
             case "triples" -> Features.triples();
+            // The "twins" lines of presets.txt name the enlarged presets.
             case Widening.FAMILY -> TABLE.twins().stream().map(Presets::get).toList();
             default ->
                 HAND_WRITTEN.stream().filter(p -> p.family().equals(family)).toList();

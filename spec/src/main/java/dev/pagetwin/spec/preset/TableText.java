@@ -12,13 +12,23 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The syntax that {@code presets.txt} and {@code features.txt} share. */
+/**
+ * Helpers for parsing {@code presets.txt} and {@code features.txt}, the two tables that say which operations of the
+ * model a search may use. Both tables list <em>items</em> to disable, which have three forms:
+ *
+ * <ul>
+ *   <li>{@code mmap} is the whole operation.
+ *   <li>{@code mmap len=1|2} is mmap with the argument {@code len} equal to 1 or 2.
+ *   <li>{@code mmap len!=1|2} is mmap with any other value of {@code len}.
+ * </ul>
+ */
 final class TableText {
-    /** Splits an item such as {@code mmap len!=1|2} into operation, argument and values. */
+    /** Splits an item at a space, {@code =} or {@code !=}: {@code mmap len!=1|2} gives mmap, len and {@code 1|2}. */
     private static final Pattern SEPARATOR = Pattern.compile(" |!?=");
 
     private TableText() {}
 
+    /** The text of a resource in this package. */
     static String read(String file) {
         try (InputStream in = require(TableText.class.getResourceAsStream(file), file + " is missing")) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
@@ -28,12 +38,15 @@ final class TableText {
     }
 
     /**
-     * Parses each line that is no comment. A line that ends in a comma continues on the next.
+     * Passes each line of the text to the parser, except for blank lines and comments. A line that ends in a comma
+     * continues on the next.
      *
+     * @param file the file's name, for error messages
      * @throws IllegalArgumentException with the line, if one is malformed
      */
     static void forEachLine(String file, String text, Consumer<String> parser) {
-        for (String line : text.replaceAll(",\\R +", ", ").lines().toList()) {
+        String joined = text.replaceAll(",\\R +", ", "); // replaces a comma, a line break and the indentation
+        for (String line : joined.lines().toList()) {
             try {
                 if (!line.isBlank() && !line.strip().startsWith("#")) {
                     parser.accept(line);
@@ -50,10 +63,14 @@ final class TableText {
         return require(Ops.named(name), "unknown operation " + name);
     }
 
-    /** Expands an item such as {@code mmap len!=2} to the format of {@link Preset#frozen}. */
+    /**
+     * Expands an item to one entry for each value that it disables. If {@code bounds}, the size of the model, allows
+     * lengths from 1 to 3, then {@code mmap len!=2} gives {@code mmap len=1} and {@code mmap len=3}. An item without an
+     * argument is returned as it is.
+     */
     static List<String> disabled(String item, Bounds bounds) {
         OpKind kind = operation(item);
-        String[] words = SEPARATOR.split(item);
+        String[] words = SEPARATOR.split(item); // operation, argument, values
         if (words.length == 1) {
             return List.of(item);
         }
@@ -61,14 +78,17 @@ final class TableText {
                 .filter(candidate -> candidate.name().equals(words[1]))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown argument " + words[1]));
-        List<String> values = List.of(words[2].split("\\|"));
-        List<String> off = item.contains("!=")
-                ? arg.domain(bounds).stream()
-                        .map(Preset::text)
-                        .filter(value -> !values.contains(value))
-                        .toList()
-                : values;
-        return off.stream().map(value -> kind + " " + arg.name() + "=" + value).toList();
+        List<String> listedValues = List.of(words[2].split("\\|"));
+        List<String> disabledValues = listedValues;
+        if (item.contains("!=")) {
+            disabledValues = arg.domain(bounds).stream() // all values that the argument can have
+                    .map(Preset::text)
+                    .filter(value -> !listedValues.contains(value))
+                    .toList();
+        }
+        return disabledValues.stream()
+                .map(value -> kind + " " + arg.name() + "=" + value)
+                .toList();
     }
 
     static <T extends Object> T require(@Nullable T value, String error) {

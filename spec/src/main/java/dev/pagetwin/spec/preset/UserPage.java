@@ -28,13 +28,13 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One virtual page {@code va} of the process {@code mm} in the model state {@code m}. The predicates tell whether a
+ * One virtual page {@code va} of the process {@code mm} in the model state {@code m}. Its predicates tell whether a
  * <em>feature</em>, such as fork or swap, is acting on the page. A <em>preset</em> is a small model with a few features
- * enabled, and {@link Meeting} uses the predicates to confirm that they can all act on one page at once.
+ * enabled. {@link Meeting} uses the predicates to confirm that all of a preset's features can act on one page at once.
  *
- * <p>A state does not record the steps that led to it. So some predicates infer an earlier step from what the presets
- * forbid; {@link #isMoved} is an example. Others ask whether a step can be taken now, by {@code guard(m) == null}: an
- * operation's guard returns the reason to reject it. {@code call()} is the system call or fault in progress.
+ * <p>The predicates use three kinds of evidence. {@code call()} is the system call or fault in progress.
+ * {@code guard(m) == null} means that an operation can run now. Lastly, a state may prove that an operation has run
+ * earlier, because the preset has no other way to reach that state; {@link #isMoved} is an example.
  */
 record UserPage(Machine m, MmId mm, Va va) {
     Mm space() {
@@ -69,7 +69,7 @@ record UserPage(Machine m, MmId mm, Va va) {
         return offset == null ? null : m.file().resident(offset);
     }
 
-    /** The slot of the swap entry, or of the frame in the swap cache. */
+    /** The page's swap slot, or null. The slot comes from its swap entry, or from its frame if in the swap cache. */
     @Nullable
     SlotId slot() {
         Pfn mapped = space().page(va);
@@ -102,14 +102,17 @@ record UserPage(Machine m, MmId mm, Va va) {
         return vma != null && test.test(vma);
     }
 
-    /** Whether memory for the page's tags is reserved or awaited, or its frame is itself such memory, lent to data. */
+    /** Whether the page has tag storage reserved, or its PTE waits for that, or its frame is borrowed tag storage. */
     boolean usesTagStorage() {
         Pfn frame = frame();
         boolean waits = pte() instanceof Pte.Present entry && entry.waits();
         return waits || (frame != null && (m.page(frame).reserved() || m.blockAround(frame) != null));
     }
 
-    /** Whether the page's aligned group of PTEs could be a contpte block: it maps one whole folio, in order, alike. */
+    /**
+     * Whether the aligned group of PTEs around the page could be a contpte block. The PTEs must map one whole folio in
+     * order, and have the same attributes apart from the dirty and young bits, which {@code unmarked()} ignores.
+     */
     boolean isInWholeBlock() {
         int size = m.bounds().contPtes();
         Va start = Va.of(va.index() / size * size); // rounded down to the block
@@ -117,7 +120,7 @@ record UserPage(Machine m, MmId mm, Va va) {
         if (first == null || !m.bounds().inRange(start, size)) {
             return false;
         }
-        List<Pfn> frames = m.pagesOf(first.page()); // unmarked() below ignores the dirty and young bits
+        List<Pfn> frames = m.pagesOf(first.page()); // all frames of the folio
         return frames.size() == size
                 && IntStream.range(0, size)
                         .allMatch(i -> space().ptes().get(start.plus(i)) instanceof Pte.Present entry
@@ -161,16 +164,16 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * Whether munmap or {@code MADV_DONTNEED} clears the PTE next, or the next step can punch a hole or unmap a locked
-     * VMA there.
+     * Whether the page is about to be unmapped: a munmap or {@code MADV_DONTNEED} clears its PTE next, or a hole can be
+     * punched there, or the page is mlocked and a munmap can begin.
      */
     boolean isZappedNext() {
         Offset offset = offset();
         boolean zapsNext =
                 space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting();
         return zapsNext
-                || (offset != null && new Punch(offset).guard(m) == null) // a hole can be punched in the file here
-                || (vmaIs(Vma::locked) && !m.mmapLocked(mm)); // a munmap of this mlocked page can begin
+                || (offset != null && new Punch(offset).guard(m) == null)
+                || (vmaIs(Vma::locked) && !m.mmapLocked(mm)); // Vma::locked is VM_LOCKED
     }
 
     boolean isInSwapoff() {
@@ -199,7 +202,10 @@ record UserPage(Machine m, MmId mm, Va va) {
         return folioIs(Folio::ksm) || (isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null);
     }
 
-    /** Whether khugepaged has locked or collapsed the page. In its presets only a collapse makes large folios. */
+    /**
+     * Whether khugepaged has locked the page's PTE, or has collapsed the page. In presets with khugepaged, every large
+     * folio comes from a collapse.
+     */
     boolean isCollapsed() {
         boolean isLocked = space().call() instanceof Call.Collapsing call && call.ptesLocked(va);
         return isLocked || folioIs(Folio::large);
@@ -210,13 +216,13 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * Whether the PTE maps the zero page, can do so next, or once did. If a preset has this feature and no large folios
-     * (order 0), every anonymous page has begun as the zero page.
+     * Whether the PTE maps the zero page, can do so in the next step, or once did. Call this only for a preset with the
+     * zero page. If such a preset has no large folios, the first fault at an address always maps the zero page.
      */
     boolean usesZeroPage() {
         return mapsZeroPage()
                 || new ZeroPage.Remap(mm, va).guard(m) == null
-                || m.bounds().order() == 0;
+                || m.bounds().order() == 0; // no large folios, so the PTE once mapped the zero page
     }
 
     /** Whether the folio is lazyfree, or {@code MADV_FREE} can be applied in the next step. */

@@ -15,10 +15,13 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rules that derive a slightly larger preset, called a <em>twin</em>, from a generated one. Most presets have one
- * swap slot and at most two processes, and so cannot show a bug that needs more. A twin can take every step that its
- * original can take, and has the original's name with a prefix, as in {@code wide-3mms-swap+fork}. Each rule has a
- * goal: a state that only the twin can reach, and that its search must find.
+ * The rules that make a preset slightly larger. A <em>preset</em> is a small configuration of the model, in which a
+ * search visits every state. Most presets have one swap slot and at most two processes, and so cannot show a bug that
+ * needs more.
+ *
+ * <p>The larger preset is called a <em>twin</em>; it has nothing to do with the class {@code Twin}. It allows every
+ * step that the original allows. Its name is the original's with a prefix, as in {@code wide-3mms-swap+fork}. Each rule
+ * has a <em>goal</em>: a state that only the twin can reach. A search of the twin must find such a state.
  */
 public enum Widening {
     /** For a preset that swaps and has one swap slot: adds a second slot, and a second page to fill it. */
@@ -31,9 +34,9 @@ public enum Widening {
     public static final String FAMILY = "wide";
 
     /**
-     * The kernel paths that may work on the second address, if a twin gets one. These paths fault a page in, migrate
-     * it, and swap it out and in. All other paths are limited to the first address, since two pages with every
-     * operation would square the number of states.
+     * The kernel paths that may work on the second page, if a twin gets one. A path is the part of an operation's name
+     * before the dot. These paths fault a page in, migrate it, and swap it out and in. All other paths are limited to
+     * the first page, since two pages with every operation would square the number of states.
      */
     private static final Set<String> PATHS_OF_SECOND_PAGE =
             Set.of("mmap", "fault", "zero-page", "shmem", "migrate", "reclaim", "pageout", "swap-in", "unuse");
@@ -74,12 +77,12 @@ public enum Widening {
             return null;
         }
         Bounds wider = widen(original.bounds());
-        Set<String> frozen = new HashSet<>(original.frozen());
-        if (wider.vas() > original.bounds().vas()) {
-            frozen.addAll(disabledAtSecondAddress(original));
+        Set<String> disabled = new HashSet<>(original.frozen()); // frozen: what the original disables
+        if (wider.vas() > original.bounds().vas()) { // the twin has gained a virtual page
+            disabled.addAll(disabledAtSecondAddress(original));
         }
-        String theme = original.theme() + ", and " + goal;
-        return new Preset(prefix + original.name(), theme, wider, original.paths(), Set.copyOf(frozen));
+        String description = original.theme() + ", and " + goal;
+        return new Preset(prefix + original.name(), description, wider, original.paths(), Set.copyOf(disabled));
     }
 
     private boolean appliesTo(Preset preset) {
@@ -101,8 +104,9 @@ public enum Widening {
     }
 
     /**
-     * The argument values to disable when a twin gains a second address, {@code v1}: ranges that span both addresses,
-     * and that address itself for all operations that are not needed there.
+     * The argument values to disable when a twin gains a second page, at the address {@code v1}. No range may cover
+     * both pages ({@code len=2}). An operation that the second page does not need may not use its address
+     * ({@code va=v1}).
      */
     private static List<String> disabledAtSecondAddress(Preset original) {
         List<String> disabled = new ArrayList<>();
@@ -137,7 +141,7 @@ public enum Widening {
         };
     }
 
-    /** Two tagged pages with different contents are in two slots, and neither has a frame. */
+    /** Whether two tagged pages with different contents are in different swap slots, and neither is in memory. */
     private static boolean hasTwoPagesInSwap(Machine m) {
         List<UserPage> swapped = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {

@@ -31,9 +31,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The ways in which a <em>design</em>, a user's own mechanism for tags or contpte, may differ from the specification,
- * which describes arm64's mechanism. The checker takes each step in both, and asks here whether a difference is
- * allowed. A design chooses:
+ * Decides whether a <em>design</em> differs from the specification only in allowed ways. A design is a user's own
+ * mechanism for tags or contpte, whereas the specification describes arm64's. The checker takes each step in both, and
+ * asks this class about any difference. A design is free to choose:
  *
  * <ol>
  *   <li>how often saving tags allocates, and whether its store of saved tags can be full ({@link #outcome});
@@ -43,8 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>which PTEs of a contpte block get the dirty bit of a racing store ({@link SpreadDirtyBit}).
  * </ol>
  *
- * <p>After each step the specification adopts these choices, and keeps its own record of what programs stored. The
- * invariants, the monitors and each {@link DesignPromise} then judge the result.
+ * <p>After each step the specification copies these choices into its own state. It still knows what programs stored, so
+ * its invariants catch a lost tag. Any other difference breaks a {@link DesignPromise}, a rule for all designs.
  */
 public final class Refinement {
     private static final Result NO_MEMORY = new Result.Failed(Errno.ENOMEM);
@@ -54,10 +54,10 @@ public final class Refinement {
     // ---- allocation
 
     /**
-     * Takes the step in the specification, following the design on whether saving tags fails. If the design succeeds
-     * although an allocation failure was injected, it has just allocated less often, and the specification succeeds
-     * too. If the design reports ENOMEM, the specification does so only if a failure or a race for the design's lock
-     * was injected, or if the design's store may be full. The caller reports any difference that remains.
+     * Takes the step in the specification, and lets the design decide whether saving tags fails. The design may always
+     * succeed, even if the test has injected an allocation failure, since it may allocate less often. It may fail with
+     * ENOMEM only for a reason: an allocation failure was injected, or another CPU holds the design's lock, or its
+     * store may be full. The caller reports any difference that remains.
      */
     public static Outcome outcome(Op op, Machine before, Result designResult) {
         Outcome specified = op.apply(before);
@@ -65,9 +65,10 @@ public final class Refinement {
             return specified;
         }
         Op withoutRace = Raced.without(op); // a Raced wraps a step together with a concurrent event
-        boolean isInjected =
+        boolean hasInjectedObstacle =
                 withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
-        boolean isAllowed = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(withoutRace, before);
+        boolean isAllowed =
+                !designResult.equals(NO_MEMORY) || hasInjectedObstacle || storeMayBeFull(withoutRace, before);
         return isAllowed ? chosen(op, designResult).step(before) : specified;
     }
 
@@ -80,7 +81,7 @@ public final class Refinement {
         return op instanceof SavesTags save ? save.withTagalloc(failing) : op;
     }
 
-    /** The <em>promise</em>, or rule for designs, that is broken if the design's result differs from the outcome's. */
+    /** The promise to report as broken, given that the design's result differs from the specification's. */
     public static DesignPromise brokenBy(Result designResult) {
         return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
     }
@@ -90,12 +91,12 @@ public final class Refinement {
      * this slot. Only then may the design refuse a save without an injected failure.
      */
     private static boolean storeMayBeFull(Op op, Machine m) {
-        // A shmem page gets its slot in this step. Any other page has one already.
+        // Count the slot of the page itself, unless it is a shmem page, which gets its slot only in this step.
         int ownSlots = op instanceof Pageout.Writepage ? 0 : 1;
         if (m.slots().count(slot -> slot.state() != SlotState.FREE) > ownSlots) {
             return true;
         }
-        // The page's own slot may have tags already, if an earlier unmap has made a swap entry (a user) for it.
+        // Only the page's own slot is in use. If it has a swap count, an earlier unmap may have saved tags for it.
         return op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
     }
 
@@ -131,14 +132,11 @@ public final class Refinement {
         for (MmId mm : specified.mms().keys()) {
             for (Va va : specified.mm(mm).ptes().keys()) {
                 Pte.Present entry = specified.mm(mm).present(va);
-                Pte.Present chosen = design.alive(mm) ? design.mm(mm).present(va) : null;
+                Pte.Present designPte = design.alive(mm) ? design.mm(mm).present(va) : null;
                 // A design may reserve the memory for a page's tags later than arm64 does. Until then the design's PTE
-                // "waits": it is PROT_NONE. Make the specification's PTE wait too.
-                if (entry != null
-                        && chosen != null
-                        && chosen.waits()
-                        && !design.hasStorage(chosen.page())
-                        && entry.exposesTags()) {
+                // "waits": it is PROT_NONE. If the specification's PTE gives access to the tags, make it wait too.
+                boolean designWaits = designPte != null && designPte.waits() && !design.hasStorage(designPte.page());
+                if (designWaits && entry != null && entry.exposesTags()) {
                     out = out.withPte(mm, va, entry.waiting());
                 }
             }
@@ -146,7 +144,7 @@ public final class Refinement {
         return out;
     }
 
-    /** The page with the tags and tag flags that a design has chosen. */
+    /** Returns {@code page} with the tags and tag flags of {@code chosen}, the same page in the design's state. */
     public static Page withTagsOf(Page chosen, Page page) {
         return chosen.tagged() ? page.withTags(chosen.tags()) : page.withoutTags(chosen.tagState());
     }
@@ -163,8 +161,8 @@ public final class Refinement {
     }
 
     /**
-     * Whether it is acceptable that this operation never runs under a design. For example, KSM does not merge tagged
-     * pages, so it never merges under a design that tags every page.
+     * Whether a search may pass although it never reaches this operation under a design. For example, KSM does not
+     * merge tagged pages, so it never merges under a design that tags every page.
      */
     public static boolean mayNeverRun(String operation) {
         return Set.of("mprotect.clear-tags", "tag-init", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
@@ -176,7 +174,7 @@ public final class Refinement {
     /**
      * Whether a design is allowed to violate a property, because the violation only shows that it works unlike arm64.
      *
-     * @param property the name of what is violated
+     * @param property the name of the violated invariant, or of the violated rule about the order of hardware events
      * @param after the design's state after the step
      * @param counters the design's counters after the step
      * @param events the step's hardware events
@@ -184,8 +182,9 @@ public final class Refinement {
     public static boolean permits(String property, Machine after, Accounting counters, List<HardwareEvent> events) {
         return switch (property) {
             case "ClearingPrecedesFlag", "TagStateIsWellFormed" -> true; // these describe only arm64's bookkeeping
+            // A design must not set the flag before it writes the tags, but may set it without writing any.
             case "FlagAfterTags" -> !writesTagsAfterFlag(events);
-            // Allowed if the only tags that seem lost belong to pages in transit.
+            // Allowed if the only tags that seem lost belong to pages that are being swapped or migrated.
             case "NoLostTags" -> holds(property, withoutPagesInTransit(after), counters);
             default -> false;
         };
@@ -196,9 +195,13 @@ public final class Refinement {
      * write is allowed, since a design may have written the tags in an earlier step.
      */
     private static boolean writesTagsAfterFlag(List<HardwareEvent> events) {
-        return events.stream()
-                .anyMatch(event -> event instanceof HardwareEvent.FlagSet flag
-                        && events.indexOf(new HardwareEvent.TagsWritten(flag.page())) > events.indexOf(flag));
+        for (HardwareEvent event : events) {
+            if (event instanceof HardwareEvent.FlagSet flag
+                    && events.indexOf(new HardwareEvent.TagsWritten(flag.page())) > events.indexOf(flag)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether the invariant of this name holds in the state. */
@@ -211,8 +214,8 @@ public final class Refinement {
     }
 
     /**
-     * Leaves out the pages that are in the swap cache, being swapped in, or migrating. A design may keep their tags
-     * anywhere, so these are checked only once the page is mapped again, or exists only on the swap device.
+     * The state without the pages that are in the swap cache, being swapped in, or migrating. A design may keep their
+     * tags anywhere. The tags are checked later, once the page is mapped again or exists only on the swap device.
      */
     private static Machine withoutPagesInTransit(Machine m) {
         Machine out = m;

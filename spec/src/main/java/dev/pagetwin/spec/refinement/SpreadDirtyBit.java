@@ -12,18 +12,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Allows a design some extra dirty bits after this race:
+ * Lists the extra outcomes of a step that are allowed when a store races with the unfolding of a contpte block. The
+ * checker compares them with the outcome of a <em>design</em>, which is a user's own code for contpte. A block is
+ * <em>folded</em> while its PTEs have {@code PTE_CONT}, and one dirty bit then stands for the whole block. The race is:
  *
  * <ol>
- *   <li>A step begins to unfold a contpte block, and clears {@code PTE_CONT} in one PTE.
+ *   <li>A step begins to unfold the block, and clears {@code PTE_CONT} in one PTE.
  *   <li>Another CPU stores through that PTE, and hardware makes it dirty.
- *   <li>The design cannot tell this dirty bit from one that was set while the block was folded, which stands for the
- *       whole block. So it may spread the bit to other PTEs of the block.
+ *   <li>The design cannot tell whether this dirty bit was set before or after it cleared {@code PTE_CONT}. So it may
+ *       spread the bit to other PTEs of the block.
  * </ol>
  *
- * <p>An extra dirty bit within a folio is harmless. A lost one is still a failure, and so is one that the step had to
- * clear. The young bit needs no such rule: once one PTE of a folio is young, the specification allows either age for
- * the others.
+ * <p>An extra dirty bit within a folio is harmless. The design still fails if it loses a dirty bit, or leaves a bit set
+ * that the step had to clear. The young bit needs no such rule: once one PTE of a folio is young, the specification
+ * allows the others to be either young or old.
  *
  * @param store the racing store, to a block that was folded when the step began
  * @param before the state before the step
@@ -31,31 +33,34 @@ import java.util.function.Predicate;
  */
 public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
     /**
-     * The outcomes that this allows besides {@link PteRace#outcomes}.
+     * The outcomes that are allowed besides the usual {@link PteRace#outcomes}. The design must match one of them.
      *
-     * @param step takes the step alone, with a design's choices
+     * @param step applies the step to a state of the specification, without the racing store
      */
     public List<Outcome> outcomes(Function<Machine, Outcome> step) {
         List<Outcome> outcomes = new ArrayList<>();
-        // The store came first. The design's state shows where the bit went, except at PTEs that the step has removed
-        // or cleaned. So try the pages that are dirty there, then also the unmapped ones, and then all.
-        Machine stored = store.accessed(before, /* contiguous= */ false);
-        outcomes.add(step.apply(spread(stored, this::isDirtyInDesign)));
-        outcomes.add(step.apply(spread(stored, page -> isDirtyInDesign(page) || !isMappedIn(design, page))));
-        outcomes.add(step.apply(spread(stored, page -> true)));
+        // Case 1: the store came first, then the bit was spread, and then the step ran. We must guess to which pages
+        // the bit was spread. The first guess is the pages that are dirty in the design's state.
+        Machine afterStore = store.accessed(before, /* contiguous= */ false); // dirties only the store's own PTE
+        outcomes.add(step.apply(spread(afterStore, this::isDirtyInDesign)));
+        // The step may have removed a PTE that had the bit. So the second guess adds the pages that are now unmapped.
+        outcomes.add(step.apply(spread(afterStore, page -> isDirtyInDesign(page) || !isMappedIn(design, page))));
+        // The step may have cleaned a PTE that had the bit. So the third guess is all pages.
+        outcomes.add(step.apply(spread(afterStore, page -> true)));
 
-        // The step came first.
-        Outcome alone = step.apply(before);
-        if (store.isMapped(alone.machine())) {
-            Predicate<Pfn> wasCleaned = page -> isDirtyIn(before, page) && !isDirtyIn(alone.machine(), page);
-            Machine storedLater = store.accessed(alone.machine(), /* contiguous= */ false);
-            outcomes.add(new Outcome(
-                    alone.result(), spread(storedLater, page -> isDirtyInDesign(page) && !wasCleaned.test(page))));
+        // Case 2: the step came first, and then the store. The bit may not spread to a page that the step has cleaned.
+        Outcome stepOutcome = step.apply(before);
+        Machine afterStep = stepOutcome.machine();
+        if (store.isMapped(afterStep)) { // the store's PTE is still present
+            Predicate<Pfn> wasCleaned = page -> isDirtyIn(before, page) && !isDirtyIn(afterStep, page);
+            Machine afterBoth = store.accessed(afterStep, /* contiguous= */ false);
+            Machine afterSpread = spread(afterBoth, page -> isDirtyInDesign(page) && !wasCleaned.test(page));
+            outcomes.add(new Outcome(stepOutcome.result(), afterSpread));
         }
         return outcomes;
     }
 
-    /** Makes those PTEs of the block dirty that map one of the chosen pages of the store's folio. */
+    /** Dirties each PTE of the block whose page is in the same folio as the store's, and passes {@code isChosen}. */
     private Machine spread(Machine m, Predicate<Pfn> isChosen) {
         Pfn folio = m.head(m.mm(store.mm()).presentAt(store.va()).page());
         Machine out = m;
@@ -81,6 +86,7 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         return hasPte(m, pte -> pte.page().equals(page));
     }
 
+    /** Whether the process that stores has a present PTE that meets the condition. */
     private boolean hasPte(Machine m, Predicate<Pte.Present> condition) {
         return m.alive(store.mm())
                 && m.mm(store.mm()).ptes().any(pte -> pte instanceof Pte.Present present && condition.test(present));

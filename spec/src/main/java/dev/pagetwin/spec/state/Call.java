@@ -130,7 +130,8 @@ public sealed interface Call
     }
 
     /**
-     * A copy-on-write fault that has copied {@code from} to {@code to}, and not mapped the copy yet. It holds both.
+     * A copy-on-write fault that has copied {@code from} to {@code to}, but not mapped the copy yet. It holds a
+     * reference on both pages.
      *
      * @param unshare whether this is an unshare fault ({@code FAULT_FLAG_UNSHARE}) instead of a write fault
      */
@@ -146,13 +147,14 @@ public sealed interface Call
     record Poking(Pfn page) implements Call {
 
         @Override
-        public int references(Pfn held) {
-            return page.equals(held) ? 1 : 0;
+        public int references(Pfn frame) {
+            return page.equals(frame) ? 1 : 0;
         }
     }
 
     /**
-     * A fault that holds a page, and frees the blocks of memory for its folio's tags from other data, one at a time.
+     * A fault that reserves tag storage, the memory for the tags of the folio of {@code page}. That memory may be lent
+     * to other data, so the fault takes it back one block at a time. The fault holds a reference on the page.
      *
      * @param next the first frame of the tag storage block to reserve next; earlier blocks need no more work
      * @param tries how often reserving that block has failed because its data could not be migrated
@@ -170,8 +172,8 @@ public sealed interface Call
         }
 
         @Override
-        public int references(Pfn held) {
-            return page.equals(held) ? 1 : 0;
+        public int references(Pfn frame) {
+            return page.equals(frame) ? 1 : 0;
         }
     }
 
@@ -195,8 +197,8 @@ public sealed interface Call
         }
 
         @Override
-        public int references(Pfn held) {
-            return Objects.equals(held, page) ? 1 : 0;
+        public int references(Pfn frame) {
+            return Objects.equals(frame, page) ? 1 : 0;
         }
     }
 
@@ -214,8 +216,8 @@ public sealed interface Call
         }
 
         @Override
-        public int references(Pfn held) {
-            return page.equals(held) ? 1 : 0;
+        public int references(Pfn frame) {
+            return page.equals(frame) ? 1 : 0;
         }
     }
 

@@ -5,8 +5,9 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One allocation: 2^order pages under one lock, naturally aligned. Folios are keyed by their first page; a frame that
- * belongs to none is free. Whatever is per page (data, tags, {@code PG_mte_tagged}) is in {@link Page}.
+ * The immutable state of a folio: 2^order naturally aligned pages that are allocated together and share one lock. The
+ * model finds a folio by its first page, and a frame that belongs to no folio is free. What each page has for itself
+ * (data, tags, {@code PG_mte_tagged}) is in {@link Page}.
  *
  * @param order the folio has 2^order pages
  * @param lock who has isolated the folio and holds its lock between two steps, such as reclaim or migration
@@ -16,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param slot the slot of the first page while the folio is in the swap cache, else null. Further pages have the
  *     following slots
  * @param lazyFree whether reclaim may discard it instead of swapping it out (not {@code PG_swapbacked})
- * @param ksm whether it is a KSM page ({@code PageKsm}): its content never changes, as others are merged into it
+ * @param ksm whether it is a KSM page ({@code PageKsm}), which replaces several equal pages and so never changes
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Folio(
@@ -136,8 +137,8 @@ public record Folio(
     }
 
     /**
-     * Returns this folio, a migration destination, with the flags and swap slot of the source {@code other}
-     * ({@code folio_migrate_flags}).
+     * For a migration: returns this folio, the destination, with the flags and swap slot of the source folio
+     * {@code other} ({@code folio_migrate_flags}).
      */
     public Folio inPlaceOf(Folio other) {
         return new Folio(order, lock, to, other.dirty, writeback, other.slot, other.lazyFree, other.ksm);

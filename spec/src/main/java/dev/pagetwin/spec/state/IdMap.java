@@ -20,7 +20,7 @@ public final class IdMap<K extends Id, V> {
     private final List<K> universe;
     private final @Nullable V[] values;
 
-    /** The number of values. The loops below test it to skip an empty map, which is a common case. */
+    /** The number of ids that have a value. Some loops below test it to skip an empty map, which is a common case. */
     private final int size;
 
     private IdMap(List<K> universe, @Nullable V[] values, int size) {

@@ -19,15 +19,19 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Punches a hole in the shmem file, as {@code MADV_REMOVE} does. A resident page is unmapped everywhere and leaves the
- * page cache; a swapped page's slot is freed. This is one step, because faults wait for the folio lock, and an access
- * in between is equivalent to one just before. Locks: folio lock.
+ * Punches a hole at one offset of the shmem file, as {@code MADV_REMOVE} does. If the page is in the page cache, it is
+ * unmapped from every process and leaves that cache. If it is swapped out, its slot is freed. Locks: folio lock.
+ *
+ * <p>The model does all this in one step, because no process can tell the difference. A fault during the punch would
+ * wait for the folio lock. A load or store during the punch has the same effect as one just before it.
  */
 @Operation(kernel = "shmem_undo_range", by = PROGRAM, text = "{off} is punched")
 public record Punch(Offset off) implements Op {
+    // guard returns null if the step can be taken in the immutable state m, and otherwise the reason to reject it.
+    // step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Pfn page = m.file().resident(off);
+        Pfn page = m.file().resident(off); // the page in the page cache, or null
         if (page == null) {
             return null;
         }
@@ -46,19 +50,20 @@ public record Punch(Offset off) implements Op {
 
     @Override
     public Outcome step(Machine m) {
+        // Remove the file's entry. The "ghost" is the content that processes must read there, which is now zeroes.
         Machine out = m.withFile(m.file().without(off).withGhost(off, m.zeroContent()));
         Pfn page = m.file().resident(off);
         SlotId slot = m.file().swapped(off);
         if (page != null) {
             for (MmId mm : m.mms().keys()) {
                 for (Va va : m.mm(mm).ptes().keys()) {
-                    boolean maps = Objects.equals(page, m.mm(mm).page(va));
-                    if (maps) {
+                    boolean mapsThePage = Objects.equals(page, m.mm(mm).page(va));
+                    if (mapsThePage) {
                         out = out.withMm(mm, out.mm(mm).withoutPte(va));
                     }
                 }
             }
-            out = Release.put(out, page);
+            out = Release.put(out, page); // frees the page, unless something else still refers to it
         }
         return Outcome.ok(slot == null ? out : Zap.freeSwapAndCache(out, slot));
     }

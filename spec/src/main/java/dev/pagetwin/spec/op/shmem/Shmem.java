@@ -69,8 +69,8 @@ public final class Shmem {
     }
 
     /**
-     * Fills a hole of the shmem file with a zeroed page, for a fault or a write. The first tagged mapping clears the
-     * page's tags.
+     * Fills a hole of the shmem file with a zeroed page, for a fault or a write. The page's tags are cleared later,
+     * when it is first mapped with {@code PROT_MTE}.
      *
      * @param page the frame to use, or null if none can be allocated
      */
@@ -86,8 +86,7 @@ public final class Shmem {
             if (page == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            // A new page normally has no tags (blank). The option scrub models SPARC, where a zeroed page gets zero
-            // tags.
+            // blank() is a page with zero data and no tags. On SPARC (the option scrub), a zeroed page gets zero tags.
             boolean scrub = m.bounds().profile().scrub();
             Page zeroed = scrub ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
             return Outcome.ok(m.withFolio(page, Folio.NEW)
@@ -140,8 +139,8 @@ public final class Shmem {
 
     /**
      * A fault finds a swap entry in the shmem file and takes a reference on its swap cache page, if any.
-     * {@code swap-in.read} and {@code swap-in.retry} are as for private memory. Locks: {@code mmap_lock} (read), until
-     * the fault ends.
+     * If there is none, {@code swap-in.read} or {@code swap-in.retry} follows, as for private memory. Locks:
+     * {@code mmap_lock} (read), until the fault ends.
      */
     @Operation(kernel = "shmem_swapin_folio", text = "{mm} takes a swap fault at {va}")
     public record Lookup(MmId mm, Va va) implements Op {
@@ -163,9 +162,9 @@ public final class Shmem {
     }
 
     /**
-     * Restores tags and moves the page from the swap cache to the page cache. If page or file no longer matches the
-     * slot, releases the page with EAGAIN. Either way the fault is retried. Locks: {@code mmap_lock} (read); folio
-     * lock.
+     * A fault restores the page's tags, and moves the page from the swap cache to the page cache. If the page or the
+     * file no longer has the slot, the fault instead releases the page and fails with EAGAIN. In both cases the page is
+     * not mapped yet, so the process faults again. Locks: {@code mmap_lock} (read); folio lock.
      */
     @Operation(kernel = "shmem_swapin_folio", ends = CALL, text = "{mm} swaps the shmem page in")
     public record SwapIn(MmId mm) implements Op {

@@ -25,9 +25,10 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of {@code MADV_FREE}. Until the next store, a private page may read as either its old content or zeroes,
- * data and tags together; reclaim decides for each page. A folio that reclaim may discard is called <em>lazyfree</em>.
- * The page's {@code ghost}, the content that the process must read, records that zeroes are allowed too.
+ * The steps of {@code MADV_FREE}. After that advice, reclaim may discard a private page instead of swapping it out,
+ * unless the program stores to it first. Such a folio is called <em>lazyfree</em>. A discarded page reads as zeroes, in
+ * both data and tags. The model records the content that a process must read, as the page's {@code ghost}. After the
+ * advice, the ghost allows either the old content or zeroes.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -36,9 +37,12 @@ public final class LazyFree {
     private LazyFree() {}
 
     /**
-     * {@code MADV_FREE} on one page. A swap entry is freed at once; a page is cleaned, removed from the swap cache and
-     * marked lazyfree. Skipped if the page is KSM, dirty and locked, or in a large folio, if its slot has users, or if
-     * it is shared and another process could lose it. Locks: {@code mmap_lock} (read); page table lock; folio lock.
+     * {@code MADV_FREE} on one page. A swap entry is freed at once. A mapped page is made clean, removed from the swap
+     * cache and marked lazyfree.
+     *
+     * <p>The kernel skips a KSM page, a page of a large folio, and a page that is dirty and locked. It also skips a
+     * page that cannot leave the swap cache, and a shared page whose data another process could lose. Locks:
+     * {@code mmap_lock} (read); page table lock; folio lock.
      */
     @Operation(kernel = "madvise_free_pte_range", by = PROGRAM, text = "{mm}: MADV_FREE on {va}")
     public record Mark(MmId mm, Va va) implements Op {
@@ -89,12 +93,12 @@ public final class LazyFree {
     }
 
     /**
-     * Reclaim clears one PTE of a lazyfree page, freeing it with the last; the address then reads as zero. If the page
-     * was redirtied or has an extra reference, fails with EBUSY and makes it swap-backed again. Locks: folio lock and
-     * page table lock.
+     * Reclaim clears one PTE of a lazyfree page, so that the address reads as zero. Clearing the last PTE frees the
+     * page. If the page is dirty again or has an extra reference, the step fails with EBUSY, and the folio is no longer
+     * lazyfree. Locks: folio lock and page table lock.
      *
-     * <p>Only this PTE's dirty bit counts. So a large folio loses the clean pages before its first dirty one, and is
-     * not split.
+     * <p>The step does not look at the dirty bits of the folio's other PTEs. So reclaim discards the pages of a large
+     * folio one by one, until it meets a dirty PTE. It does not split the folio.
      *
      * @param busy whether another task holds a transient reference
      */
@@ -112,13 +116,16 @@ public final class LazyFree {
             Pfn page = entry.page();
             Folio folio = m.folio(page);
             boolean dirty = folio.dirty() || entry.dirty();
-            if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
+            boolean hasExtraReference = busy || m.references(page) > Folios.mappings(m, page);
+            if (hasExtraReference || dirty) {
                 Folio kept = folio.withDirty(dirty).withLazyFree(false);
-                // The PTE is cleared and put back. That may fold a contpte block, whose PTEs share one access flag.
+                // Linux clears the PTE and puts it back. On arm64 that may join the folio's PTEs into a contpte block,
+                // which has only one access flag. So PTEs that were old may now be either old or young (unknown).
                 Machine restored = folio.large() ? AccessFlags.makeOldPtesUnknown(m, mm, va) : m;
                 return Outcome.failed(Errno.EBUSY, restored.withFolio(page, kept));
             }
-            // The VMA is missing if an munmap is in progress that has not reached this PTE.
+            // For the process, a discard is like MADV_DONTNEED: it must now read zeroes. But a munmap in progress may
+            // have removed the VMA already. Then the process expects no content at all.
             ZapReason reason = m.mm(mm).vmas().has(va) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
             Machine out = m.withMm(
                     mm, Zap.resetExpectedContent(m, m.mm(mm), va, reason).withoutPte(va));
@@ -127,23 +134,26 @@ public final class LazyFree {
     }
 
     /**
-     * Whether a shared folio may become lazyfree without a loss of data for the other processes. Linux checks the map
-     * count only if the folio is dirty or in the swap cache. Otherwise it assumes that the PTEs of the other processes
-     * are dirty, which keeps reclaim from discarding the folio. The model checks that assumption: after a swap-in that
-     * bypassed the swap cache, those PTEs are clean.
+     * Whether {@code mm} can make a shared folio lazyfree without the other processes losing data.
+     *
+     * <p>Linux skips a shared folio only if it is dirty or in the swap cache. For any other folio, Linux assumes that
+     * the PTEs of the other processes are dirty, so that reclaim will not discard their data. That is not always true:
+     * after a swap-in that bypassed the swap cache, the PTEs are clean. So the model checks those PTEs.
      */
     public static boolean sparesOtherProcesses(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
         if (folio.dirty() || folio.cached() || folio.locked()) {
             return false;
         }
-        Predicate<Pte> isClean = pte -> pte instanceof Pte.Present entry
+        if (folio.lazyFree()) {
+            return true;
+        }
+        Predicate<Pte> isCleanPteOfFolio = pte -> pte instanceof Pte.Present entry
                 && !entry.dirty()
                 && m.head(entry.page()).equals(m.head(page));
-        return folio.lazyFree()
-                || m.mms().keys().stream()
-                        .allMatch(
-                                other -> other.equals(mm) || !m.mm(other).ptes().any(isClean));
+        return m.mms().keys().stream()
+                .filter(other -> !other.equals(mm))
+                .noneMatch(other -> m.mm(other).ptes().any(isCleanPteOfFolio));
     }
 
     /** Preconditions for discarding a PTE of a lazyfree folio. */

@@ -28,9 +28,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of swap-out ({@code shrink_folio_list}): add a folio to the swap cache, unmap it, write it back, free it.
- * {@code guard} returns null if a step can be taken in the immutable state {@code m}, and {@code step} returns the
- * result and the next state. An {@code Alloc} argument makes allocations fail ({@code injects()}); {@code CANNOT_FAIL}
- * rejects that where nothing is allocated. A <em>design</em> is the mechanism that saves the memory tags.
+ * {@code guard} returns null if a step can be taken in the immutable state {@code m}, or else the reason to reject it.
+ * {@code step} returns the result and the next state.
+ *
+ * <p>An argument of type {@code Alloc} says which allocations of the step must fail, and {@code injects()} is true if
+ * any must. If the step would allocate nothing, the guard rejects such a failure with {@code CANNOT_FAIL}.
  */
 public final class Reclaim {
     private Reclaim() {}
@@ -92,11 +94,12 @@ public final class Reclaim {
     }
 
     /**
-     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit. On ENOMEM, or EBUSY for a
-     * pinned page, the PTE and counts are restored. Locks: folio lock and page table lock.
+     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit. Fails with ENOMEM if an
+     * allocation fails, and with EBUSY if the page is pinned; the PTE then stays. Locks: folio lock and page table
+     * lock.
      *
      * @param dup whether {@code swap_duplicate} succeeds
-     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
+     * @param tagalloc whether the allocation for saving the tags succeeds, in a kernel that saves them at unmap
      */
     @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
     public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op, SavesTags {
@@ -119,8 +122,9 @@ public final class Reclaim {
             if (rejection != null) {
                 return rejection;
             }
-            // The option scrub models SPARC, where every page has tags but only those of a tagged PTE are saved.
+            // On SPARC (the option scrub) every page has tags, but they are saved only if the PTE is tagged.
             boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
+            // If swap_duplicate fails, the step ends before it saves any tags.
             boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
@@ -135,18 +139,17 @@ public final class Reclaim {
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             SlotId slot = Folios.slot(m, page);
-            Pte.Swap nonPresent = new Pte.Swap(slot, m.page(page).exclusive());
-            return Outcome.ok(Mapping.replace(Folios.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, nonPresent));
+            Pte.Swap swapEntry = new Pte.Swap(slot, m.page(page).exclusive());
+            return Outcome.ok(Mapping.replace(Folios.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, swapEntry));
         }
     }
 
     /**
-     * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves the swap cache instead.
-     * If saving tags fails (ENOMEM), the tags saved for its earlier pages are freed, and it stays dirty in the swap
-     * cache. Locks: folio lock.
+     * Writes an unmapped folio to swap and saves its tags. If no swap entry refers to the folio, it just leaves the
+     * swap cache. If saving a page's tags fails (ENOMEM), the tags saved for the earlier pages are freed, and the folio
+     * stays dirty in the swap cache. Locks: folio lock.
      *
-     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one for each tagged
-     *     page
+     * @param tagalloc which allocations for saving the tags fail, in a kernel that saves them at writeback
      */
     @Operation(kernel = "swap_writepage", ends = WORK, text = "{page} is written out")
     public record Writeback(Pfn page, Alloc tagalloc) implements Op, SavesTags {
@@ -205,8 +208,8 @@ public final class Reclaim {
     }
 
     /**
-     * Frees an unmapped, clean folio, leaving its data in swap. With an extra reference it is put back (EBUSY). Locks:
-     * folio lock.
+     * Frees an unmapped, clean folio, leaving its data in swap. Fails with EBUSY, and unlocks the folio, if anything
+     * other than reclaim and the swap cache holds a reference on it. Locks: folio lock.
      *
      * @param busy whether another task holds a transient reference
      */
@@ -223,7 +226,7 @@ public final class Reclaim {
 
         @Override
         public Outcome step(Machine m) {
-            if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) { // beyond reclaim and cache
+            if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) {
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
             return Outcome.ok(Folios.removeFromSwapCache(m, page));

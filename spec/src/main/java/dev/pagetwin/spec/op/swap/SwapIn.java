@@ -29,12 +29,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps of a fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, and map it.
- * Between these steps a {@link SwappingIn} records the fault, and other tasks may run. In each step, {@code guard}
- * returns null if it can be taken in state {@code m}, or else the reason to reject it, and the helpers that return a
- * {@code Rejection} do the same. {@code step} returns the result and the next state, since states are immutable.
+ * Other tasks may run between these steps. Meanwhile a {@link SwappingIn} records the fault as the process's
+ * {@code call}, and {@code m.withCall(mm, null)} ends it.
  *
- * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slot, so that no other task reads or
- * frees it. {@code m.users(slot)} is the slot's swap count, and {@code m.withCall(mm, null)} ends the fault.
+ * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, or else the
+ * reason to reject it. The helpers that return a {@code Rejection} do the same. {@code step} returns the result and the
+ * next state.
+ *
+ * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slot until the fault ends, so that
+ * no other task reads or frees the slot. {@code m.users(slot)} is the slot's swap count.
  */
 public final class SwapIn {
     private SwapIn() {}
@@ -99,15 +102,16 @@ public final class SwapIn {
                 return Outcome.failed(Errno.ENOMEM, m.withCall(mm, null));
             }
             boolean tagged = m.mm(mm).vmas().at(call.va()).mte();
-            Machine read = SwapIn.read(m, call.slot(), page, /* order= */ 0, tagged, bypass);
-            return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page, bypass)));
+            Machine out = SwapIn.read(m, call.slot(), page, /* order= */ 0, tagged, bypass);
+            return Outcome.ok(out.withCall(mm, new SwappingIn(call.va(), call.slot(), page, bypass)));
         }
     }
 
     /**
-     * Restores tags, installs the PTE and drops the swap count; fails with EAGAIN if page or PTE has changed. The page
-     * is exclusive if the swap entry was, or after swap cache bypass. {@code SWP_STABLE_WRITES} is not modelled, so
-     * writeback does not affect exclusivity. Locks: {@code mmap_lock} (read); folio lock; page table lock.
+     * A swap fault restores the tags, installs the PTE and drops the swap count. It fails with EAGAIN if another task
+     * has changed the page or the PTE. The page becomes exclusive if the swap entry was exclusive, or if the read
+     * bypassed the swap cache. Writeback does not affect that, because {@code SWP_STABLE_WRITES} is not modelled.
+     * Locks: {@code mmap_lock} (read); folio lock; page table lock.
      */
     @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in page")
     public record Map(MmId mm) implements Op {
@@ -118,13 +122,14 @@ public final class SwapIn {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Pfn page = call.held();
+            Pfn page = call.held(); // the page that the fault has found or read
             // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.Map.
             if (call.bypass() && m.folio(page).large()) {
                 return LARGE;
             }
-            // The step is rejected while another task is initialising tags that the new PTE would give access to.
-            return Mapping.waitsForTags(m, Mapping.swapInPte(m.mm(mm).vmas().at(call.va()), page));
+            Pte.Present newPte = Mapping.swapInPte(m.mm(mm).vmas().at(call.va()), page);
+            // waitsForTags rejects the step while another task is initialising the page's tags.
+            return Mapping.waitsForTags(m, newPte);
         }
 
         @Override
@@ -135,8 +140,8 @@ public final class SwapIn {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Machine out = m.withCall(mm, null);
             if (!pageStillHasSlot || entry == null || !entry.slot().equals(call.slot())) {
-                // Another task has changed the page or the PTE. Drop the fault's reference. After a bypass the claim
-                // has ended with the fault, so swapFree frees the slot if no swap entry is left.
+                // Another task has changed the page or the PTE, so drop the fault's reference on the page. After a
+                // bypass, only the fault's claim may have kept the slot in use. If so, swapFree now frees the slot.
                 out = Release.put(out, page);
                 return Outcome.failed(Errno.EAGAIN, call.bypass() ? Release.swapFree(out, call.slot()) : out);
             }
@@ -193,7 +198,11 @@ public final class SwapIn {
     /** Requires a swap fault in progress that has no page yet. */
     public static @Nullable Rejection needsPage(Machine m, MmId mm) {
         Rejection rejection = inSwapFault(m, mm);
-        return rejection == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        boolean hasPage = m.call(mm, SwappingIn.class).page() != null;
+        return hasPage ? CACHED : null;
     }
 
     /** Preconditions for mapping the page that the fault holds. */
@@ -215,7 +224,8 @@ public final class SwapIn {
     }
 
     /**
-     * Reads the slots into a new folio, with or without the swap cache. Tags are restored when it is mapped.
+     * Reads consecutive slots, from {@code first} on, into a new folio that begins at the frame {@code page}. Unless
+     * {@code bypass} is set, the folio enters the swap cache. Its tags are restored later, when it is mapped.
      *
      * @param tagged whether the folio is for a VMA with memory tags
      */

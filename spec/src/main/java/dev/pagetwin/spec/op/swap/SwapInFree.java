@@ -21,16 +21,21 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The end of {@code do_swap_page} when it also frees the slot ({@code should_try_to_free_swap}), as when swap is nearly
- * full. The slot is freed before the PTE is set, and the locks held do not prevent its reuse.
+ * The last two steps of a swap fault that also frees the swap slot ({@code should_try_to_free_swap}), as Linux does
+ * when swap is nearly full. {@link Slot} frees the slot, and then {@link SetPte} maps the page. Between the two, the
+ * old swap entry is still in the page table, but another task may already reuse its slot.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, and otherwise
+ * the reason to reject it. {@code step} returns the result and the next state. A process's {@code call} is the fault in
+ * progress: a {@link SwappingIn} before the first step, and an {@link Installing} between the two.
  */
 public final class SwapInFree {
     private SwapInFree() {}
 
     /**
      * A swap fault restores the tags, drops the last swap count, removes the page from the swap cache and frees the
-     * slot, all before it sets the PTE. Locks: {@code mmap_lock} (read); folio lock; page table lock; the latter two
-     * until the PTE is set.
+     * slot, all before it sets the PTE. Locks: {@code mmap_lock} (read); folio lock; page table lock. The fault keeps
+     * the folio lock and the page table lock until the PTE is set.
      */
     @Operation(kernel = "do_swap_page", text = "{mm} restores tags and frees the slot")
     public record Slot(MmId mm) implements Op {
@@ -41,16 +46,19 @@ public final class SwapInFree {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            if (!Objects.equals(call.slot(), m.slotOf(call.held()))) {
+            Pfn page = call.held(); // the page that the fault has found or read
+            // The page must be in the swap cache, at the slot on which the fault began.
+            if (!Objects.equals(call.slot(), m.slotOf(page))) {
                 return NOT_CACHED;
             }
-            Folio folio = m.folio(call.held());
+            Folio folio = m.folio(page);
             if (folio.large()) {
                 return LARGE;
             }
             if (folio.writeback()) {
                 return UNDER_WRITEBACK;
             }
+            // The PTE must still be an exclusive swap entry for that slot. Then no other swap entry uses the slot.
             Pte.Swap expected = new Pte.Swap(call.slot(), /* exclusive= */ true);
             return Objects.equals(expected, m.mm(mm).swap(call.va())) ? null : NOT_EXCLUSIVE;
         }
@@ -60,13 +68,15 @@ public final class SwapInFree {
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
             Machine out = Mapping.restoreTags(m, page, call.slot());
-            Installing next = new Installing(call.va(), call.slot(), page);
-            return Outcome.ok(Release.deleteFromSwapCache(
-                    out.withMm(mm, out.mm(mm).withoutPte(call.va()).withCall(next)), page));
+            Installing installing = new Installing(call.va(), call.slot(), page);
+            // Linux leaves the stale swap entry in place, hidden by the page table lock. The model removes it at once,
+            // which drops the swap count. So the slot is freed when the page leaves the swap cache.
+            out = out.withMm(mm, out.mm(mm).withoutPte(call.va()).withCall(installing));
+            return Outcome.ok(Release.deleteFromSwapCache(out, page));
         }
     }
 
-    /** Replaces the swap entry with a present PTE ({@code set_pte_at}), which ends the fault. */
+    /** Installs the present PTE ({@code set_pte_at}), which ends the fault. */
     @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} installs the PTE")
     public record SetPte(MmId mm) implements Op {
         @Override

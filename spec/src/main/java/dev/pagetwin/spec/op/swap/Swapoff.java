@@ -17,9 +17,9 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Starts {@code swapoff}: stops allocation from the device, and disables and drains the swap slot cache.
- * {@code readahead}, {@code unuse} and {@code free-swap} then empty it ({@code try_to_unuse}); pages may be swapped out
- * again to another device. Only one swapoff runs at a time, as the slot cache is global.
+ * Starts {@code swapoff}: stops allocation from the device, and disables and drains the swap slot cache. The steps
+ * {@code readahead}, {@code unuse} and {@code free-swap} then empty the device ({@code try_to_unuse}). Meanwhile pages
+ * may be swapped out again, to another device. Only one swapoff runs at a time, as all devices share the slot cache.
  */
 @Operation(kernel = "sys_swapoff", by = PROGRAM, text = "swapoff begins")
 public record Swapoff(SwapDeviceId device) implements Op {
@@ -28,6 +28,8 @@ public record Swapoff(SwapDeviceId device) implements Op {
         this(SwapDeviceId.FIRST);
     }
 
+    // In each step of this file, guard returns null if the step can be taken in the immutable state m, and otherwise
+    // the reason to reject it. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (m.devices().at(device) != SwapDeviceState.ON) {

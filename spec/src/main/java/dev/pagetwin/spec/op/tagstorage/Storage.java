@@ -25,30 +25,31 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of dynamic tag storage. Hardware keeps the tags of a page in a fixed <em>block</em> of memory, which the
- * kernel lends to ordinary data while no page needs it for tags. A tagged PTE whose page has no storage is
- * <em>fault-on-access</em> ({@code PROT_NONE}). The fault then proceeds in one of three ways:
+ * The steps of a fault under dynamic tag storage. Hardware keeps the tags of a page in a fixed <em>block</em> of
+ * memory, the page's tag storage. The kernel lends a block to ordinary data, and must <em>reserve</em> it before it can
+ * hold tags. Until then a tagged PTE of the page is {@code PROT_NONE}, so an access faults. There are three cases:
  *
  * <ul>
- *   <li>{@link Reserve} begins to reserve the folio's blocks, and {@link Claim} takes each once its data has migrated
- *       away. {@link Map} then makes the PTE accessible.
- *   <li>A block stays busy, so {@link Fail} isolates the faulting folio, to migrate it to other frames.
- *   <li>The page cannot have tags at all, so {@link Evacuate} isolates it for migration.
+ *   <li>Normally {@link Reserve} begins, and one {@link Claim} follows for each block of the folio, once the block's
+ *       data has migrated away. {@link Map} then makes the PTE accessible.
+ *   <li>If a block's data cannot migrate, {@link Fail} isolates the faulting folio, to migrate that folio instead.
+ *   <li>If the page's frame can never have tags, {@link Evacuate} isolates its folio for migration.
  * </ul>
  *
  * <p>A {@code guard} returns null if its step can be taken in the immutable state {@code m}, and otherwise the reason
- * to reject it. Between steps a {@code Reserving} records the fault: its page, the {@code next} block to take, and how
- * many {@code tries} have failed. A block is named by its first frame, and is {@code empty} if it holds no data.
+ * to reject it. Between steps, the process's {@code call} is a {@code Reserving}: it holds the faulting page, the
+ * {@code next} block to reserve, and how many {@code tries} have failed. A block is named by its first frame.
  */
 public final class Storage {
-    /** How often a fault tries to take a block that is busy ({@code -EBUSY} from {@code cma_alloc_range}). */
+    /** How often a fault tries to reserve a block that is busy ({@code -EBUSY} from {@code cma_alloc_range}). */
     public static final int TRIES = 3;
 
     private Storage() {}
 
     /**
-     * A fault finds that the page now has tag storage. Restores the VMA's permissions, subject to COW, and zeroes the
-     * tags of an untagged page. Locks: {@code mmap_lock} (read); page table lock.
+     * A fault finds that the page now has tag storage. The PTE gets the VMA's permissions back, but stays read-only if
+     * a write must copy the page. If the page has no tags yet, it gets zero tags. Locks: {@code mmap_lock} (read); page
+     * table lock.
      */
     @Operation(
             kernel = "arch_do_page_fault_on_access",
@@ -77,8 +78,9 @@ public final class Storage {
     }
 
     /**
-     * A fault or ptrace starts to reserve tag storage for a folio. Its blocks that are already reserved stay so; the
-     * others accept no new data. Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last claim.
+     * A fault or ptrace starts to reserve the blocks of tag storage that a folio needs. A block that is reserved
+     * already stays reserved. The other blocks accept no new data from now on. Locks: {@code mmap_lock} (read), and the
+     * mutex of tag storage, until the last block is reserved.
      */
     @Operation(kernel = "reserve_tag_storage", text = "{mm} reserves tag storage for {va}")
     public record Reserve(MmId mm, Va va) implements Op {
@@ -107,8 +109,8 @@ public final class Storage {
             if (m.claim() != null) { // another fault is reserving, and holds the mutex
                 return STORAGE_LOCKED;
             }
-            // A locked folio must wait, unless migration has only allocated its destination so far (awaitsCopy). The
-            // model has locked the folio by then, but Linux locks it only after that allocation.
+            // The fault must wait for a locked folio, except if migration has yet to copy it (awaitsCopy). At that
+            // point the model has locked the folio already, but Linux has not.
             Folio folio = m.folio(entry.page());
             return folio.locked() && !folio.awaitsCopy() ? FOLIO_LOCKED : null;
         }
@@ -122,8 +124,9 @@ public final class Storage {
     }
 
     /**
-     * Reserves the folio's next tag storage block, which must hold no data. With the last block, all pages get tag
-     * storage and their tags are restored in the same step. The folio of a {@link TaggedAlloc} is then mapped.
+     * Reserves the folio's next tag storage block, which must hold no data. After the last block, all pages of the
+     * folio have tag storage, and the same step restores their tags. If the fault has itself allocated the folio
+     * ({@link TaggedAlloc}), the step also maps it.
      */
     @Operation(kernel = "tag_storage_reserve_block", ends = WORK, text = "{mm} reserves a block")
     public record Claim(MmId mm) implements Op {
@@ -140,9 +143,9 @@ public final class Storage {
         public Outcome step(Machine m) {
             Reserving call = m.call(mm, Reserving.class);
             List<Pfn> blocks = m.blocks(call.page());
-            int next = blocks.indexOf(call.next()) + 1;
-            if (next < blocks.size()) {
-                return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), /* failures= */ 0)));
+            int nextIndex = blocks.indexOf(call.next()) + 1;
+            if (nextIndex < blocks.size()) {
+                return Outcome.ok(m.withCall(mm, call.at(blocks.get(nextIndex), /* failures= */ 0)));
             }
             // That was the last block. If the fault has allocated the folio (allocating), it now maps the folio.
             // Otherwise the folio is mapped already, and the fault only drops its reference.
@@ -154,7 +157,7 @@ public final class Storage {
         }
     }
 
-    /** Why a block cannot be claimed. */
+    /** Why a block cannot be reserved. */
     public enum Why {
         /** A page in it cannot migrate: it is pinned or referenced. */
         BUSY,
@@ -165,9 +168,9 @@ public final class Storage {
     }
 
     /**
-     * Reserving the next block fails. A busy block is retried (EAGAIN); after the last attempt the reservation is
-     * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT. A
-     * {@link TaggedAlloc} instead frees its folio (ENOMEM).
+     * Reserving the next block fails. If the block is busy, the fault tries again (EAGAIN). After the last try it
+     * undoes the reservation, and isolates the faulting folio for migration (EBUSY), unless that folio is pinned
+     * (EFAULT). A fault that has itself allocated the folio ({@link TaggedAlloc}) frees it instead (ENOMEM).
      */
     @Operation(kernel = "reserve_tag_storage", ends = WORK, text = "{mm} cannot reserve a block: {why}")
     public record Fail(MmId mm, Why why) implements Op {
@@ -197,8 +200,8 @@ public final class Storage {
     }
 
     /**
-     * A fault finds a page that cannot be tagged because it is tag storage itself, and isolates its folio for migration
-     * (EBUSY). If it is pinned, the result is EFAULT. Locks: {@code mmap_lock} (read); folio lock.
+     * A fault finds a page that cannot have tags, because its frame is itself tag storage. The fault isolates the folio
+     * for migration (EBUSY), unless the folio is pinned (EFAULT). Locks: {@code mmap_lock} (read); folio lock.
      */
     @Operation(kernel = "arch_do_page_fault_on_access", text = "{mm} must migrate {va} out of tag storage")
     public record Evacuate(MmId mm, Va va) implements Op {
@@ -220,8 +223,8 @@ public final class Storage {
 
     /**
      * Takes a short-term pin on a private page ({@code pin_user_pages} without {@code FOLL_LONGTERM}, as direct I/O and
-     * vmsplice do). Unlike {@code pin}, it accepts a tag storage page, whose block cannot be claimed until the pin is
-     * gone.
+     * vmsplice do). Unlike the long-term pin of the step {@code pin}, this also accepts a page whose frame is tag
+     * storage. That block cannot be reserved until the pin is gone.
      *
      * @param write whether the device may write, for which the PTE has to be writable
      */

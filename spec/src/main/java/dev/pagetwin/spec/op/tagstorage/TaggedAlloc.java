@@ -19,12 +19,17 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A first write to a tagged VMA, for which the allocator picks frames whose tag storage holds data. It waits until that
- * data has migrated ({@code reserve_tag_storage} from {@code prep_new_page}, as in RFC v2). {@code storage.claim} then
- * maps the folio, or {@code storage.fail} frees it. In contrast, {@code fault} leaves the reservation to the next
- * access.
+ * The first step of a write fault that allocates a tagged folio, and must then wait for the folio's tag storage.
  *
- * <p>Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last claim.
+ * <p>Hardware keeps the tags of a page in a fixed <em>block</em> of memory, the page's tag storage. With dynamic tag
+ * storage, the kernel lends unused blocks to ordinary data. That data must migrate away before the block can be
+ * reserved for tags. An ordinary fault maps the folio at once, and leaves the reservation to the next access. The
+ * faults here reserve during the allocation, as version 2 of the patch series does ({@code reserve_tag_storage} from
+ * {@code prep_new_page}). Later, {@link Storage.Claim} reserves each block and maps the folio, or {@link Storage.Fail}
+ * frees the folio.
+ *
+ * <p>A {@code guard} returns null if its step can be taken in the immutable state {@code m}, and otherwise the reason
+ * to reject it. Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last block is reserved.
  */
 public final class TaggedAlloc {
     private TaggedAlloc() {}
@@ -36,12 +41,12 @@ public final class TaggedAlloc {
     public record Small(MmId mm, Va va, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return mustWait(m, mm, va, 0, page);
+            return canBegin(m, mm, va, /* order= */ 0, page);
         }
 
         @Override
         public Outcome step(Machine m) {
-            return reserve(m, mm, va, 0, page);
+            return beginReservation(m, mm, va, /* order= */ 0, page);
         }
     }
 
@@ -55,12 +60,12 @@ public final class TaggedAlloc {
     public record Large(MmId mm, Va va, int order, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return mustWait(m, mm, va, order, page);
+            return canBegin(m, mm, va, order, page);
         }
 
         @Override
         public Outcome step(Machine m) {
-            return reserve(m, mm, va, order, page);
+            return beginReservation(m, mm, va, order, page);
         }
     }
 
@@ -68,8 +73,9 @@ public final class TaggedAlloc {
      * Requires that a write fault can allocate this folio, that the folio would get no tag storage at once, and that no
      * other reservation is in progress.
      */
-    private static @Nullable Rejection mustWait(Machine m, MmId mm, Va va, int order, Pfn page) {
-        Rejection rejection = new dev.pagetwin.spec.op.large.Large.Fault(mm, va, order, null).guard(m);
+    private static @Nullable Rejection canBegin(Machine m, MmId mm, Va va, int order, Pfn page) {
+        // Borrow the checks of an ordinary write fault. With a null page, it checks the addresses but no frames.
+        Rejection rejection = new dev.pagetwin.spec.op.large.Large.Fault(mm, va, order, /* page= */ null).guard(m);
         if (rejection != null) {
             return rejection;
         }
@@ -77,14 +83,16 @@ public final class TaggedAlloc {
         if (rejection != null) {
             return rejection;
         }
-        if (TagStorageUse.allocateFolio(m, page, Folio.of(order), /* tagged= */ true)
-                .hasStorage(page)) {
+        Machine afterAllocation = TagStorageUse.allocateFolio(m, page, Folio.of(order), /* tagged= */ true);
+        if (afterAllocation.hasStorage(page)) { // there is nothing to wait for
             return HAS_STORAGE;
         }
-        return m.claim() == null ? null : STORAGE_LOCKED;
+        boolean anotherTaskIsReserving = m.claim() != null;
+        return anotherTaskIsReserving ? STORAGE_LOCKED : null;
     }
 
-    private static Outcome reserve(Machine m, MmId mm, Va va, int order, Pfn page) {
+    /** Allocates the folio, and records that the fault must reserve its blocks, beginning with the first. */
+    private static Outcome beginReservation(Machine m, MmId mm, Va va, int order, Pfn page) {
         Reserving call = new Reserving(va, page, m.block(page), /* tries= */ 0, /* allocating= */ true);
         return Outcome.ok(m.withFolio(page, Folio.of(order)).withCall(mm, call));
     }

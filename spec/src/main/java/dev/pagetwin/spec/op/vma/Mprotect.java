@@ -27,17 +27,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Changes the VMAs of a range; later steps change the PTEs. A private PTE becomes writable at once only if its page is
- * exclusive. {@code VM_MTE} is sticky. Locks: {@code mmap_lock} (write), until the last PTE.
+ * Begins an mprotect: changes the VMAs of a range. Later steps change the PTEs, one at a time. A PTE of a private VMA
+ * becomes writable only if its page is exclusive. Once set, {@code VM_MTE} cannot be cleared. Locks: {@code mmap_lock}
+ * (write), until the last PTE.
  *
  * @param len pages, at least 1
  * @param mte whether {@code PROT_MTE} is requested; without it a VMA keeps its setting
  */
 @Operation(kernel = "mprotect_fixup", by = PROGRAM, text = "{mm}: mprotect on {va}")
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
-    // This record is the step that begins the call. A Call.Protecting then records the next PTE to change. For each
-    // PTE, ClearTags runs if the page needs its tags initialised, and then ChangePte installs the new PTE.
-    // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
+    // Between steps, the process's call (its system call in progress) is a Protecting, which holds the next PTE to
+    // change. For each PTE, ClearTags runs if the page needs its tags initialised. Then ChangePte installs the new PTE.
+    // In each step, guard returns null if the step can be taken in the immutable state m, and otherwise the reason to
+    // reject it. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         return Guards.canBeginRangeCall(m, mm, va, len);
@@ -57,8 +59,8 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /**
-     * Records the first PTE from {@code from} to {@code last} that is neither empty nor a swap entry as the next to
-     * change. Ends the call if there is none. A swap entry has no protection: swap-in takes that from the VMA.
+     * Finds the next PTE to change, from the address {@code from} to {@code last}, and records it in the call. Ends the
+     * call if there is none. Skips empty PTEs, and also swap entries, since swap-in takes the protection from the VMA.
      */
     private static Machine advance(Machine m, MmId mm, int from, Va last) {
         for (int i = from; i <= last.index(); i++) {
@@ -92,9 +94,9 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /**
-     * The first half of {@code mte_sync_tags} for a mapped page: {@code PG_mte_lock} is taken and the tags are cleared.
-     * No folio lock is held, so another address space may look at the page now. Locks: the page table lock, until
-     * {@code mprotect.change-pte}.
+     * The first half of {@code mte_sync_tags} for a mapped page: mprotect takes {@code PG_mte_lock} and clears the
+     * tags. It holds no folio lock, so another process may look at the page before the second half. Locks: the page
+     * table lock, until {@code mprotect.change-pte}.
      */
     @Operation(kernel = "mte_sync_tags", ends = WORK, text = "{mm}'s page has its tags cleared")
     public record ClearTags(MmId mm) implements Op {
@@ -114,11 +116,11 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (m.mm(mm).pmdMapped(call.next())) { // ChangePte initialises the tags of a PMD mapping itself
                 return PMD_MAPPED;
             }
-            // This step has run already (clearing), or the new PTE exposes no uninitialised tags.
+            // Nothing is to clear if this step has run already (clearing), or if the tags need no initialising.
             if (call.clearing() || !TagStorageUse.needsTagInit(m, target)) {
                 return TAGS_VALID;
             }
-            return Mapping.waitsForTags(m, target);
+            return Mapping.waitsForTags(m, target); // rejects the step while another task initialises the tags
         }
 
         @Override
@@ -132,9 +134,9 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /**
-     * Applies the VMA's attributes to the next PTE, unless reclaim has unmapped it. A migration entry always becomes
-     * read-only, and its tags are handled on remap. A PMD mapping changes whole, with its tags initialised in the same
-     * step ({@code change_huge_pmd}). Locks: the page table lock.
+     * Applies the VMA's attributes to the next PTE, unless reclaim has unmapped the page. A migration entry always
+     * becomes read-only, and the tags are initialised when migration maps the page again. A PMD mapping changes as a
+     * whole, and its tags are initialised in the same step ({@code change_huge_pmd}). Locks: the page table lock.
      */
     @Operation(kernel = "change_pte_range", ends = CALL, text = "mprotect changes a PTE of {mm}")
     public record ChangePte(MmId mm) implements Op {
@@ -151,13 +153,14 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (call.clearing()) {
                 return null;
             }
-            // The step must wait while another task initialises the tags of one of the pages.
+            // The step must wait while another task initialises the tags of the page, or of any page of a PMD mapping.
             for (Va va : m.mm(mm).pagesAt(call.next())) {
                 Pte.Present target = newPte(m, mm, va);
                 if (target != null && Mapping.waitsForTags(m, target) != null) {
                     return Mapping.waitsForTags(m, target);
                 }
             }
+            // If the page of a single PTE needs its tags initialised, ClearTags must run first.
             Pte.Present target = newPte(m, mm, call.next());
             boolean isSinglePte = !m.mm(mm).pmdMapped(call.next());
             boolean needsTagInit = target != null && TagStorageUse.needsTagInit(m, target);
@@ -181,7 +184,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             Pte pte = m.mm(mm).ptes().get(va);
             Vma vma = m.mm(mm).vmas().at(va);
             if (pte instanceof Pte.Migration migrating) {
-                // Both forms are read-only. shared() is not exclusive either, as a shmem page never is.
+                // The entry becomes read-only. shared() also drops the exclusive bit, which a shmem page never has.
                 return m.withPte(mm, va, vma.shared() ? migrating.shared() : migrating.readOnly());
             }
             return pte instanceof Pte.Zero

@@ -27,19 +27,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Resizes part of a VMA in place, or moves it. A move unmaps the destination and any truncated tail
- * ({@code mremap.clear}), moves the PTEs one by one ({@code mremap.move-pte}), then removes the old VMA. A failure does
- * not restore the destination or the tail. The kernel detects a range that spans VMAs only after unmapping the
- * destination; the model rejects the whole call. Locks: {@code mmap_lock} (write), until the last PTE.
+ * Resizes part of a VMA in place, or moves it. A move first unmaps the destination, and the tail of the old range if
+ * the new size is smaller ({@code mremap.clear}). It then moves the PTEs one by one ({@code mremap.move-pte}), and
+ * removes the old VMA. A failure restores neither destination nor tail. If the range spans several VMAs, Linux fails
+ * after unmapping the destination, but the model rejects the call at once. Locks: {@code mmap_lock} (write) throughout.
  *
- * @param len pages, at least 1
+ * @param len the old length in pages, at least 1
  * @param size the new length in pages, at least 1
  * @param to the new address ({@code MREMAP_FIXED}), or null to resize in place
  */
 @Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
-    // A guard returns null to allow its step in the immutable state m. A move keeps its progress in a Call.Moving.
+    // A guard returns null to allow its step in the immutable state m. Between steps, a Moving ("call") holds the move.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
@@ -89,12 +89,12 @@ public record Mremap(
             return Outcome.ok(Zap.begin(m, mm, va.plus(size), Guards.last(va, len), ZapReason.MUNMAP));
         }
         Vma vma = m.mm(mm).vmas().at(va);
-        return Outcome.ok(withVmas(m, mm, va.plus(len), size - len, vma, /* from= */ len));
+        return Outcome.ok(withVmas(m, mm, va.plus(len), size - len, vma, /* skip= */ len)); // grow in place
     }
 
     /**
-     * Removes the VMAs of the destination and the tail. The <em>ghost</em>, the content that the process expects at an
-     * address, is removed here if the page has no PTE, and otherwise when its PTE is zapped.
+     * Removes the VMAs of the destination and the tail. A private address also has a <em>ghost</em>, the content that
+     * the process must read there. If the address has no PTE, the ghost is removed now, and otherwise by {@link Clear}.
      */
     private Machine beginMove(Machine m, Moving call) {
         Machine afterSplit = splitPmds(m, call);
@@ -115,8 +115,8 @@ public record Mremap(
         Machine out = PmdMappings.splitAcross(m, mm, call.to(), Guards.last(call.to(), size));
         out = PmdMappings.splitAcross(out, mm, va, Guards.last(va, len));
         out = PmdMappings.splitAcross(out, mm, va, call.lastMoved());
-        int distance = call.to().index() - va.index(); // must be a multiple of the PMD size to keep a PMD
-        if (!Bounds.aligned(distance, m.bounds().order(), Integer.MAX_VALUE)) { // MAX_VALUE: no upper limit
+        int distance = call.to().index() - va.index();
+        if (!Bounds.aligned(distance, m.bounds().order(), Integer.MAX_VALUE)) { // not a multiple of the PMD size
             for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
                 out = PmdMappings.split(out, mm, page); // no effect unless a PMD maps the page
             }
@@ -129,17 +129,17 @@ public record Mremap(
         if (nextPteToClear(m, mm, call) != null) {
             return m.withCall(mm, call); // a later Clear step zaps that PTE
         }
-        Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), /* from= */ 0);
+        Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), /* skip= */ 0);
         return advance(out, mm, call, call.from());
     }
 
-    /** Gives {@code count} pages the VMA, as it is from its page {@code from} on. Private pages then expect zeroes. */
-    private static Machine withVmas(Machine m, MmId mm, Va first, int count, Vma vma, int from) {
+    /** Maps {@code count} new pages like {@code vma}, but with a file offset that is {@code skip} pages higher. */
+    private static Machine withVmas(Machine m, MmId mm, Va first, int count, Vma vma, int skip) {
         Mm space = m.mm(mm);
         for (int i = 0; i < count; i++) {
             Va page = first.plus(i);
-            space = space.withVmas(space.vmas().with(page, vma.plus(from + i)));
-            if (!vma.shared()) {
+            space = space.withVmas(space.vmas().with(page, vma.plus(skip + i)));
+            if (!vma.shared()) { // a new private page must read as zero
                 space = space.withGhost(space.ghost().with(page, m.zeroContent()));
             }
         }
@@ -212,7 +212,7 @@ public record Mremap(
             if (call == null || call.next() == null) { // no move is in progress, or it is still clearing
                 return NO_SUCH_CALL;
             }
-            return table.injects() && call.back() ? CANNOT_FAIL : null; // a rollback cannot fail again
+            return table.injects() && call.back() ? CANNOT_FAIL : null; // no failure is injected into a rollback
         }
 
         @Override
@@ -233,14 +233,14 @@ public record Mremap(
             return Outcome.ok(advance(m.withMm(mm, moved), mm, call, from.plus(pages.size())));
         }
 
-        /** Moves one PTE, and the content that the process expects there. */
+        /** Moves one PTE and its ghost. If the page is pinned, the pin is still recorded at the old address. */
         private static Mm movePte(Machine m, Mm space, Va from, Va to) {
             Pte pte = space.ptes().get(from);
             if (pte == null) {
                 return space;
             }
             Content stored = space.ghost().get(from); // null for a shmem page
-            Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from); // a pin stays behind
+            Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from);
             return stored == null
                     ? moved
                     : moved.withGhost(moved.ghost().with(from, m.zeroContent()).with(to, stored));

@@ -22,13 +22,14 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Clears the next PTE of the range, and drops its page reference or swap count. The last PTE ends the call. PMD
- * mappings across the ends of the range are already split. Locks: the page table lock.
+ * One step of munmap, exit or {@code MADV_DONTNEED}: clears (zaps) the next PTE of the range, and drops its page
+ * reference or swap count. The system call ends with the last PTE. A PMD mapping that crossed an end of the range was
+ * split when the call began. Locks: the page table lock.
  */
 @Operation(kernel = "zap_pte_range", ends = CALL, text = "a PTE of {mm} is zapped")
 public record Zap(MmId mm) implements Op {
-    // To zap is to clear a PTE for munmap, exit or MADV_DONTNEED. A Call.Zapping records the range. guard returns null
-    // if the step can be taken in state m. step returns the result and the next state.
+    // Between steps, the process's call (its system call in progress) is a Zapping, which holds the range. guard
+    // returns null if the step can be taken in the immutable state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -43,7 +44,8 @@ public record Zap(MmId mm) implements Op {
         Zapping call = m.call(mm, Zapping.class);
         Va va = space.firstPopulated(call.first(), call.last());
         // va is null if reclaim has cleared the remaining PTEs meanwhile.
-        return Outcome.ok(finishIfDone(va == null ? m : zapPteOrPmd(m, mm, va, call.reason()), mm, call));
+        Machine out = va == null ? m : zapPteOrPmd(m, mm, va, call.reason());
+        return Outcome.ok(finishIfDone(out, mm, call));
     }
 
     /** Zaps one PTE, or a whole PMD mapping ({@code zap_huge_pmd}). */
@@ -59,16 +61,17 @@ public record Zap(MmId mm) implements Op {
     public static Machine zapPte(Machine m, MmId mm, Va va, ZapReason reason) {
         Mm space = m.mm(mm);
         Pte pte = space.ptes().at(va);
+        // withPinDisplaced: if a page was pinned through this address, record that the address no longer maps it.
         Machine out = m.withMm(
                 mm, resetExpectedContent(m, space, va, reason).withoutPte(va).withPinDisplaced(va));
         if (pte instanceof Pte.Present p) {
             return zapPresent(out, p);
         }
-        // Migration entries and zero page PTEs hold no reference; migrate.finish frees an unused page.
+        // A migration entry or a zero page PTE holds no reference. The end of the migration frees an unused page.
         return pte instanceof Pte.Swap s ? freeSwapAndCache(out, s.slot()) : out;
     }
 
-    /** Drops the reference of a cleared PTE. Only a shmem folio takes over its dirty bit, as in Linux. */
+    /** Drops the reference of a cleared PTE. As in Linux, a dirty PTE makes the folio dirty only if it is shmem. */
     private static Machine zapPresent(Machine m, Pte.Present entry) {
         Pfn page = entry.page();
         boolean dirtiesFolio = entry.dirty() && m.file().holds(page);
@@ -76,7 +79,7 @@ public record Zap(MmId mm) implements Op {
                 dirtiesFolio ? m.withFolio(page, m.folio(page).withDirty(true)) : m, page);
     }
 
-    /** {@code free_swap_and_cache}: after the slot's last swap entry, also frees its unmapped swap cache page. */
+    /** {@code free_swap_and_cache}: frees the slot, and its swap cache page, if no PTE uses them any more. */
     public static Machine freeSwapAndCache(Machine m, SlotId slot) {
         Machine out = Release.swapFree(m, slot);
         Pfn cached = out.cachedAt(slot);
@@ -84,8 +87,8 @@ public record Zap(MmId mm) implements Op {
     }
 
     /**
-     * Starts a zap: removes the VMAs (except for {@code MADV_DONTNEED}) and updates the expected content of the pages
-     * that have no PTE.
+     * Starts a zap: removes the VMAs, except for {@code MADV_DONTNEED}. An address without a PTE needs no later step,
+     * so its expected content (what the process must read there) is updated now.
      */
     public static Machine begin(Machine m, MmId mm, Va first, Va last, ZapReason reason) {
         Machine split = PmdMappings.splitAcross(m, mm, first, last);
