@@ -20,18 +20,19 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Invariants of the steps of reclaim: it writes a dirty page back before it frees it, leaves mlocked pages alone, and
- * takes only available swap slots. Below, {@code users(slot)} is the swap count, and a folio is {@code cached} if it is
- * in the swap cache. A page is <em>given up</em> if nobody needs a copy of it in swap any more: its slot has no swap
- * entry, and the page has either left the swap cache or is no longer mapped.
+ * Invariants of reclaim: it writes a dirty page back before it frees the page, leaves mlocked pages alone, and takes
+ * only available swap slots.
  *
- * <p>Each rule compares the states before and after one step. {@code checks.expect(holds, location...)} records one
- * check. States share their unchanged parts, so {@code ==} finds a part that the step has not touched.
+ * <p>Each rule compares the states ({@link Machine}) before and after one step, so it cannot be checked on a real
+ * kernel. {@code checks.expect(holds, location...)} records one check. In a state, {@code users(slot)} is the swap
+ * count, and {@code slotOf(page)} is the slot of a page in the swap cache, or else null. States share their unchanged
+ * parts, so {@code ==} is true of a part that the step has not touched.
  */
 final class ReclaimInvariants {
     static final List<Invariant> ALL = List.of(
-            // While a page is in the swap cache, the model stores its data only in the page, not on the device. A
-            // missing write therefore loses no data in the model, and needs this invariant of its own.
+            // While a page is in the swap cache, the model keeps no separate copy of its data on the swap device. So
+            // a skipped write would not show up as wrong data, and this invariant has to catch it.
+            // A page is "given up" when nobody needs its copy in swap any more.
             Invariant.named("DirtyPageIsWrittenBack")
                     .says(
                             "A page that is newer than its copy in swap stays dirty until it is unmapped and written back, or given up.")
@@ -43,8 +44,8 @@ final class ReclaimInvariants {
                     .checkedOnSteps((step, checks) ->
                             step.forChangedMms((id, old, now) -> checkMlocked(step, id, old, now, checks))),
 
-            // Swapoff scans its device only once, so it would miss a slot that is allocated meanwhile. And a slot in
-            // the swap slot cache is not free yet: it still has the saved tags of its last owner.
+            // Swapoff scans its device only once, so it would miss a slot that is allocated meanwhile. A slot that
+            // waits in the swap slot cache to be freed is not available either: it still has its last owner's tags.
             Invariant.named("NewSlotWasAvailable")
                     .says(
                             "A page gets a swap slot that was free, on the enabled swap device of highest priority that has room.")
@@ -53,13 +54,17 @@ final class ReclaimInvariants {
 
     private ReclaimInvariants() {}
 
-    /** An mlocked page must not be swapped out. It may lose its PTE only by mremap or by a punched hole. */
+    /**
+     * Checks that no mlocked page is swapped out. Such a page may lose its PTE only by mremap or by a punched hole.
+     * {@code old} and {@code now} are one address space before and after the step.
+     */
     private static void checkMlocked(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
         old.vmas().forEach((va, vma) -> {
             if (vma.locked() && old.present(va) != null) {
-                boolean stays = now.ptes().has(va) && now.swap(va) == null; // a migration entry counts as staying
-                boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
-                checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
+                boolean isSwappedOut = now.swap(va) != null;
+                boolean stays = now.ptes().has(va) && !isSwappedOut; // a migration entry counts as staying
+                boolean isMovedByMremap = old.call() instanceof Call.Moving && !isSwappedOut;
+                checks.expect(stays || isMovedByMremap || step.op() instanceof Punch, id, va);
             }
         });
     }
@@ -87,7 +92,7 @@ final class ReclaimInvariants {
 
     /** Adds all pages of the page's folio to the set. */
     private static void addFolio(Machine m, Pfn page, BitSet pages) {
-        // If the page is in the set, its whole folio is already.
+        // Folios are added whole, so a page that is already in the set needs no work.
         if (!pages.get(page.index()) && !m.free(page)) {
             int head = m.head(page).index();
             pages.set(head, head + m.folio(page).pages());
@@ -97,7 +102,7 @@ final class ReclaimInvariants {
     private static void checkDirtyPages(TakenStep step, Checks checks) {
         Machine before = step.before();
         Machine after = step.after();
-        // Nothing is to be checked if the state is unchanged, or if the swap cache is empty in both states.
+        // There is nothing to check if the state is unchanged, or if the swap cache is empty in both states.
         if (before == after
                 || (!before.folios().any(Folio::cached) && !after.folios().any(Folio::cached))) {
             return;
@@ -116,8 +121,10 @@ final class ReclaimInvariants {
                 checks.expect(!before.folio(page).writeback() && losesNothing, page);
             } else if (isNewerThanSwap(before, page)
                     || before.page(page).data() != after.page(page).data()) {
-                // The page differs from its copy in swap. Unless it is given up or written now, it must stay dirty.
-                // If the step has migrated the page, the destination takes its place.
+                // The page differs from its copy in swap, so it must stay dirty. There are two exceptions: this step
+                // writes it back, or it is given up. A page is given up if no swap entry refers to its slot, and it
+                // has left the swap cache or is unmapped.
+                // currentPage is the page itself, or its destination if the page has been migrated.
                 Pfn currentPage = after.migrationTarget(page);
                 boolean isGivenUp =
                         after.users(slot) == 0 && (after.slotOf(currentPage) == null || !isMapped(after, page));
@@ -127,9 +134,9 @@ final class ReclaimInvariants {
     }
 
     /**
-     * Whether the kernel is sure to know that the page is newer than its copy in swap. The folio's dirty flag is
-     * enough. Dirty PTEs are weaker, since zap and COW drop the dirty bit of an anonymous page. So they count only if
-     * all PTEs of the page are dirty, and no swap entry remains.
+     * Whether the kernel has reliably recorded that the page is newer than its copy in swap. The folio's dirty flag is
+     * such a record. A single dirty PTE is not: when zap or COW removes the PTE of an anonymous page, the dirty bit is
+     * discarded. So dirty PTEs count only if every PTE of the page is dirty, and no swap entry refers to its slot.
      */
     private static boolean isNewerThanSwap(Machine m, Pfn page) {
         if (m.free(page)) {
@@ -158,8 +165,9 @@ final class ReclaimInvariants {
     }
 
     /**
-     * Whether the step properly writes the page to swap. The folio must be unmapped, since a store through a remaining
-     * PTE could tear the copy. On an asynchronous device it must then be under writeback.
+     * Whether the step properly writes the page to swap. The folio must be unmapped, since a store during the write
+     * could leave an inconsistent copy. After the step, the folio must be under writeback if and only if the swap
+     * device is asynchronous.
      */
     private static boolean writesBack(TakenStep step, Pfn page) {
         Machine m = step.before();
@@ -188,8 +196,8 @@ final class ReclaimInvariants {
     }
 
     /**
-     * Whether the step took this slot although a device of higher priority (a lower index) had a free slot. The slots
-     * of a large folio do not count, because the other device may have lacked contiguous slots.
+     * Whether the step took this slot although a device of higher priority (a lower index) had a free slot. Returns
+     * false for the slots of a large folio, because the other device may have lacked enough contiguous slots.
      */
     private static boolean skipsHigherPriorityDevice(TakenStep step, SlotId slot) {
         Bounds bounds = step.before().bounds();

@@ -18,30 +18,34 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Checks the two decisions that depend on whether a folio is shared. A write fault must reuse a page that has no other
- * user, and must copy a page that has another user. {@code MADV_FREE} must make a folio lazyfree, so that reclaim may
- * discard it, exactly if no other process can lose data by that.
+ * Checks the two decisions that depend on whether a folio is shared:
  *
- * <p>Here an <em>owner</em> needs the folio's content. A <em>user</em> is an owner, or merely holds a lock or a
- * reference.
+ * <ul>
+ *   <li>A write fault must copy a page that has another user, and must reuse a page that has none.
+ *   <li>{@code MADV_FREE} must make a folio lazyfree (discardable by reclaim), unless another owner could lose data.
+ * </ul>
+ *
+ * <p>An <em>owner</em> needs the folio's content. A <em>user</em> is an owner, or anyone who merely holds the folio's
+ * lock or a reference. {@code checks.expect(holds, location...)} records one check.
  */
 final class SharingInvariants {
     static final List<Invariant> ALL = List.of(
-            // Reusing a shared page would show the store to other processes. Copying an unshared page would leave a
-            // device that has pinned it with the old page.
+            // If a shared page were reused, other processes would see the store. If an unshared page were copied, a
+            // device that has pinned it would go on using the old page.
             Invariant.named("OnlySharedPageIsCopied")
                     .says(
                             "A write or unshare fault reuses a page only if nobody else refers to it, and copies a small page only if somebody does.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
                     .checkedOnSteps(SharingInvariants::checkFault),
 
-            // After MADV_FREE a page may keep its content or become zero. So the content invariants cannot notice that
-            // the advice was ignored, and only this rule does.
+            // After MADV_FREE, a page may legally keep its content. So if the kernel ignored the advice, no check of
+            // page contents would fail. Only this rule notices that.
             Invariant.named("MadvFreeMarksOwnFolio")
                     .says(
                             "MADV_FREE makes a whole, unlocked folio lazyfree exactly if nobody else has it, or only through dirty PTEs.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
                     .checkedOnSteps((step, checks) -> {
+                        // MADV_FREE is two operations: LazyFree.Mark for small folios, and Batch.Free for large ones.
                         if (step.op() instanceof LazyFree.Mark advice) {
                             checkAdvice(step, advice.mm(), advice.va(), /* large= */ false, checks);
                         } else if (step.op() instanceof Batch.Free advice) {
@@ -51,12 +55,15 @@ final class SharingInvariants {
 
     private SharingInvariants() {}
 
+    /**
+     * Checks a write fault (Cow) or an unshare fault (Unshare). A fault is {@code busy} if some other task briefly
+     * holds a reference on the page. That always justifies a copy, so such a copy is not checked.
+     */
     private static void checkFault(TakenStep step, Checks checks) {
-        // With busy(), a transient reference is injected, which is reason enough for a copy.
         Op op = step.op();
-        PageFault reuse = PageFault.reusing(op);
-        if (reuse != null) {
-            checkReuse(step, reuse.mm(), reuse.va(), checks);
+        PageFault reusingWrite = PageFault.reusing(op); // null unless op is a write fault that reuses its page
+        if (reusingWrite != null) {
+            checkReuse(step, reusingWrite.mm(), reusingWrite.va(), checks);
         } else if (op instanceof Unshare.Reuse fault) {
             checkReuse(step, fault.mm(), fault.va(), checks);
         } else if (op instanceof Cow.Copy fault && !fault.busy()) {
@@ -79,8 +86,8 @@ final class SharingInvariants {
     }
 
     /**
-     * A small page may be copied only if it has another user. Linux releases differ for large folios, so those may
-     * always be copied.
+     * An exclusive page must never be copied. Any other small page may be copied only if it has another user. A page
+     * of a large folio needs no other user, because Linux releases differ in when they reuse such a page.
      */
     private static void checkCopy(TakenStep step, MmId mm, Va va, Checks checks) {
         Machine m = step.before();
@@ -93,7 +100,7 @@ final class SharingInvariants {
     /**
      * Checks the result of {@code MADV_FREE} on an unlocked folio that is not lazyfree yet.
      *
-     * @param large whether the operation is the one for large folios; each operation skips folios of the other kind
+     * @param large true for the operation that acts only on large folios; the other acts only on small folios
      */
     private static void checkAdvice(TakenStep step, MmId mm, Va va, boolean large, Checks checks) {
         Machine m = step.before();
@@ -113,21 +120,22 @@ final class SharingInvariants {
      */
     private static boolean isProtectedByOthersDirtyPtes(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
-        Predicate<Pte> isClean = pte -> pte instanceof Pte.Present entry
+        Predicate<Pte> isCleanPteOfFolio = pte -> pte instanceof Pte.Present entry
                 && !entry.dirty()
                 && m.head(entry.page()).equals(m.head(page));
         boolean othersAreDirty = m.mms().keys().stream()
-                .noneMatch(other -> !other.equals(mm) && m.mm(other).ptes().any(isClean));
+                .noneMatch(other -> !other.equals(mm) && m.mm(other).ptes().any(isCleanPteOfFolio));
         return othersAreDirty && !folio.dirty() && !folio.cached() && !folio.ksm();
     }
 
+    /** Whether the folio has another owner, is locked, or is referenced by a pin or by a call in progress. */
     private static boolean hasOtherUser(Machine m, MmId mm, Pfn page) {
         return hasOtherOwner(m, mm, page) || m.folio(page).locked() || FailureInvariants.isHeld(m, page);
     }
 
     /**
-     * Whether another process, a swap entry, KSM or the swap device needs the folio's content. A second mapping in the
-     * same process counts as another owner too. That happens with a former KSM page.
+     * Whether another process, a swap entry, KSM or a write to swap needs the folio's content. A second mapping of a
+     * page in the same process counts as another owner too. A former KSM page can have such a mapping.
      */
     private static boolean hasOtherOwner(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
@@ -135,14 +143,14 @@ final class SharingInvariants {
         int ownMappings = m.mm(mm)
                 .ptes()
                 .count(Pte.Present.class, pte -> m.head(pte.page()).equals(head));
-        // One owner accounts for at most one PTE per page.
+        // This process, as a single owner, explains at most one PTE for each page. Any further PTE is another owner's.
         int ptesOfOneOwner = Math.min(ownMappings, folio.pages());
         if (folio.ksm() || folio.writeback() || m.mappingsOfFolio(page) > ptesOfOneOwner) {
             return true;
         }
         for (Pfn subpage : m.pagesOf(page)) {
             SlotId slot = m.slotOf(subpage);
-            if (slot != null && m.users(slot) > 0) {
+            if (slot != null && m.users(slot) > 0) { // a swap entry refers to the slot
                 return true;
             }
         }

@@ -25,12 +25,12 @@ import java.util.List;
 
 /**
  * Invariants of the model's own representation: the fields of a folio, a swap slot or an address space fit together.
- * They catch an operation that builds a state without meaning, such as a KSM page that is large. Real kernels are not
- * checked for them.
+ * They catch an operation that builds an impossible state, such as a large KSM page.
  *
  * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check.
  * {@code accounting} has the reference counts and map counts. {@code folio.cached()} means "in the swap cache",
- * {@code folio.to()} is the destination of a migration, and {@code m.file()} is the model's one shmem file.
+ * {@code m.file()} is the model's one shmem file, and {@code m.bounds()} has the model's sizes and its kernel options
+ * ({@code profile}). {@code COUNTS_HOLDERS} marks a rule that is slow, because it counts the users of pages or slots.
  */
 final class StructureInvariants {
     private static final KernelCheck MODEL_ONLY = KernelCheck.none("it describes the model's representation");
@@ -60,14 +60,14 @@ final class StructureInvariants {
                     .checkedBy((m, accounting, checks) ->
                             m.mms().forEach((id, mm) -> checkAddressSpace(m, id, mm, checks))),
 
-            // Hardware may set the access flag in any PTE of a contpte block, a group of PTEs with one TLB entry. So
-            // the model calls a PTE old only if all PTEs of its folio in that address space are old.
+            // The PTEs of a contpte block share one TLB entry, so an access to one page may set the access flag in
+            // any of them. The model therefore calls a PTE old only if all PTEs of its folio in that process are old.
             Invariant.named("FolioPtesAgeTogether")
                     .says("If one PTE of a folio is certainly old, so are the others in its address space.")
                     .onKernels(MODEL_ONLY)
                     .checkedBy((m, accounting, checks) -> m.mms().forEach((id, mm) -> checkAges(m, id, mm, checks))),
 
-            // This describes how arm64 keeps tags. A design under test may keep them in another way.
+            // This invariant describes how arm64 keeps tags. Another design for saving tags need not satisfy it.
             Invariant.named("TagStateIsWellFormed")
                     .says(
                             "Only tagged pages hold tags, only taggable pages reserve storage, and a clean swap cache page has its tags saved.")
@@ -87,9 +87,14 @@ final class StructureInvariants {
     }
 
     /**
-     * Whether the holder of the folio's lock fits the folio's state. A folio with a migration destination ({@code to})
-     * must be locked by migration, and must have left the swap cache once the destination has replaced it. Khugepaged
-     * locks exactly the folios that it collapses. Reclaim locks only swap cache folios, and pageout only shmem folios.
+     * Whether the holder of the folio's lock fits the folio's state.
+     *
+     * <ul>
+     *   <li>A folio with a migration destination ({@code to}) is locked by migration. Once the destination has replaced
+     *       the folio ({@code moved}), the folio is no longer in the swap cache.
+     *   <li>Khugepaged locks exactly the folios that it collapses.
+     *   <li>Reclaim locks only swap cache folios, and pageout (the reclaim of shmem) only shmem folios.
+     * </ul>
      */
     private static boolean lockFits(Machine m, Pfn head, Folio folio) {
         if (folio.to() != null) {
@@ -101,7 +106,6 @@ final class StructureInvariants {
         return switch (folio.lock()) {
             case RECLAIM -> folio.cached();
             case PAGEOUT -> m.file().holds(head);
-
             default -> true;
         };
     }
@@ -117,7 +121,8 @@ final class StructureInvariants {
 
     /** Whether the folio's flags are compatible with each other, and with its place in the shmem file. */
     private static boolean flagsFit(Machine m, Pfn head, Folio folio) {
-        // Collapse only reads the page, so it does not wait for the write to end.
+        // A folio under writeback is unlocked, unless khugepaged has locked it. Khugepaged only reads the folio, so it
+        // does not wait for the writeback to end.
         boolean mayBeUnderWriteback = !folio.locked() || folio.lock() == FolioLock.COLLAPSE;
         boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
         if (isAnonymous && m.file().holds(head)) {
@@ -131,8 +136,8 @@ final class StructureInvariants {
     }
 
     /**
-     * Whether each page of the folio is in order: it belongs to no second folio, it is not mapped once migration has
-     * copied it, and it is exclusive only if it is a private page with an owner.
+     * Whether each page of the folio is consistent. A page belongs to only one folio. A page that migration has copied
+     * is unmapped. An exclusive page is mapped or about to be mapped, and is neither a KSM page nor a shmem page.
      */
     private static boolean pagesFit(Machine m, Accounting accounting, Pfn head, Folio folio) {
         boolean isCopied = folio.to() != null && !folio.awaitsCopy();
@@ -152,10 +157,12 @@ final class StructureInvariants {
     }
 
     /**
-     * Whether the slot is consistent. A slot that is unused, or has a page in the swap cache, must have no data of its
-     * own. Nor may it be <em>claimed</em>, which means that a fault is reading it without the swap cache. A slot may
-     * wait in the swap slot cache, the list of slots about to be freed, only if that cache is configured and no swapoff
-     * is running.
+     * Whether the slot is consistent. The swap device has a slot's data only while the slot is in use and has no page
+     * in the swap cache. At any other time, the slot's {@code data} must be 0, and no fault may be reading the slot
+     * directly from the device ({@code claimed}).
+     *
+     * <p>The swap slot cache is the list of slots that are about to be freed. A slot may be there only if the kernel is
+     * configured with that cache, and no swapoff is running.
      */
     private static boolean slotFits(Machine m, SlotId id, Slot slot) {
         boolean dataIsOnDevice = slot.state() == SlotState.IN_USE && m.cachedAt(id) == null;
@@ -179,9 +186,10 @@ final class StructureInvariants {
                         va));
 
         for (Va va : m.bounds().vaIds()) {
+            // offset is the address's place in the shmem file, or null if the address does not map that file.
             boolean isPrivate = (mm.vmas().has(va) || mm.ptes().has(va)) && m.offset(id, va) == null;
             if (isPrivate || mm.ghost().has(va)) {
-                // If either is true, both must be. An address with neither is not recorded as a check.
+                // An address is private if and only if it has a ghost. Unused addresses do not count as checks.
                 checks.expect(isPrivate && mm.ghost().has(va), id, va);
             }
         }
@@ -203,9 +211,9 @@ final class StructureInvariants {
     }
 
     /**
-     * Whether a clean swap cache page must have its tags saved. It must if a swap entry refers to its slot. If tags are
-     * saved at writeback, it also must while it is mapped. In any other case the tags may be missing: saving at unmap
-     * skips the pages of a large folio that the program had already unmapped.
+     * Whether a clean swap cache page must have its tags saved. That is so whenever a swap entry refers to its slot.
+     * If the kernel saves tags at writeback, it is also so while the page is mapped. Other pages may lack saved tags:
+     * a kernel that saves tags at unmap never saves the pages of a large folio that the program had already unmapped.
      */
     private static boolean needsSavedTags(Machine m, Pfn page, SlotId slot) {
         boolean savesAtWriteback = m.bounds().profile().save() == Profile.SaveAt.WRITEBACK;

@@ -20,8 +20,8 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.List;
 
 /**
- * Checks that a step which reports success has done its work. Without this, a kernel that did nothing would satisfy
- * every invariant of states.
+ * Checks that a step which reports success has done its work. The invariants of single states cannot check that: a
+ * kernel that did nothing at all would satisfy them. {@code checks.expect(holds, location...)} records one check.
  */
 final class SuccessInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("SuccessHasItsEffect")
@@ -31,7 +31,7 @@ final class SuccessInvariants {
             .checkedOnSteps((step, checks) -> {
                 if (!step.failed()) {
                     checkFault(step, checks);
-                    checkReclaim(step, checks);
+                    checkUnmapOrSplit(step, checks);
                     if (mustChangeState(step.op())) {
                         checks.expect(!step.after().equals(step.before()));
                     }
@@ -41,12 +41,14 @@ final class SuccessInvariants {
     private SuccessInvariants() {}
 
     /**
-     * After a page fault, the PTE must permit the access. The exception is a PTE that waits for tag storage, which
-     * takes a further fault. After {@link WritableSwapIn}, a new PTE must be writable exactly if its page is exclusive
-     * and its VMA is writable.
+     * Checks a step that completes a page fault. Afterwards, the PTE must permit the access. The exception is a PTE
+     * that {@code waits}: it stays {@code PROT_NONE} until a further fault has reserved memory for the page's tags.
+     *
+     * <p>{@link WritableSwapIn} completes a swap fault, and has a rule of its own. Each PTE that it installs must be
+     * writable if and only if the page is exclusive and the VMA is writable.
      */
     private static void checkFault(TakenStep step, Checks checks) {
-        PageFault fault = PageFault.of(step);
+        PageFault fault = PageFault.of(step); // null for WritableSwapIn, and for steps that complete no fault
         if (fault != null) {
             Machine m = step.after();
             Pte.Mapped entry = m.alive(fault.mm()) ? m.mm(fault.mm()).mapped(fault.va()) : null;
@@ -65,9 +67,9 @@ final class SuccessInvariants {
         }
     }
 
-    /** Whether the operation finishes some work, or advances its call by a batch of PTEs. */
+    /** Whether the operation must change the state. A {@code Batch} operation must, since it handles several PTEs. */
     private static boolean mustChangeState(Op op) {
-        // ends() names the work in progress, if any, that this kind of operation completes.
+        // ends() says what this kind of operation can complete, such as a system call or the reclaim of a folio.
         return Ops.kindOf(op).ends() != Ends.NOTHING
                 || op instanceof Batch.Fork
                 || op instanceof Batch.Zap
@@ -76,7 +78,7 @@ final class SuccessInvariants {
     }
 
     /** After an unmap the PTE is not present, and after a split the folios have the requested sizes. */
-    private static void checkReclaim(TakenStep step, Checks checks) {
+    private static void checkUnmapOrSplit(TakenStep step, Checks checks) {
         Op op = step.op();
         if (op instanceof Reclaim.Unmap unmap) {
             checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
@@ -96,9 +98,10 @@ final class SuccessInvariants {
     }
 
     /**
-     * Checks the sizes of the folios after a split. An even split gives all of them the order {@code into}. An uneven
-     * split halves the folio, then halves the half that contains the page, and so on. The other half (the buddy) stays
-     * whole each time. A buddy of two pages is split too, since there are no folios of order 1.
+     * Checks the sizes of the folios after a split. {@code split.into()} is the target order. An even split gives that
+     * order to all new folios. An uneven split halves the folio, then halves the half that contains
+     * {@code split.page()}, and so on down to the target order. Each time, the other half (the buddy) stays whole.
+     * Only a buddy of two pages is split as well, since there are no folios of order 1.
      *
      * <p>For example, an uneven split of 8 pages at page 0 into order 0 gives folios of 1, 1, 1, 1 and 4 pages.
      */
@@ -106,7 +109,7 @@ final class SuccessInvariants {
         int targetPages = 1 << split.into();
         checks.expect(step.after().pagesOf(split.page()).size() == targetPages, split.page());
         for (int half = step.before().pagesOf(split.page()).size() / 2; half >= targetPages; half /= 2) {
-            // Flipping this bit of the frame number gives a page in the other half.
+            // half is the buddy's size in pages, a power of two. XOR with it gives a page of the buddy.
             Pfn buddy = Pfn.of(split.page().index() ^ half);
             int expected = split.uneven() && half > 2 ? half : targetPages;
             checks.expect(step.after().pagesOf(buddy).size() == expected, buddy);

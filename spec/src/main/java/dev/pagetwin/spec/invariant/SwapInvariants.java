@@ -13,10 +13,15 @@ import java.util.Objects;
  * Invariants of swap slots: a slot is in use exactly while something refers to it. That can be a swap entry
  * ({@code m.users} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap cache
  * ({@code m.claimed}).
+ *
+ * <p>In each declaration, {@code harm} is the damage that a violation has done, and {@code risk} the damage that may
+ * follow. {@code onKernels} says how the invariant is checked on a real kernel, or why it is not. The code in
+ * {@code checkedBy} looks at a state {@code m}, and records each check with {@code checks.expect(holds, location...)}.
+ * The location fills in {@code {0}} and {@code {1}} in the texts.
  */
 final class SwapInvariants {
     static final List<Invariant> ALL = List.of(
-            // A swap entry for a freed slot would alias the slot's next owner.
+            // A freed slot can be reused. An old swap entry would then lead to the data of the slot's next owner.
             Invariant.named("SwapEntrySlotIsInUse")
                     .says("A swap entry, in a page table or in shmem, points to a slot in use.")
                     .risk("the page of {0} at {1} is lost as soon as its swap slot is reused")
@@ -27,8 +32,8 @@ final class SwapInvariants {
                                 (mm, va, entry, stored) ->
                                         checks.expect(m.slot(entry.slot()).state() == SlotState.IN_USE, mm, va));
                         m.file().entries().forEach((offset, entry) -> {
-                            if (entry instanceof FileEntry.Swapped s) {
-                                checks.expect(m.slot(s.slot()).state() == SlotState.IN_USE, offset);
+                            if (entry instanceof FileEntry.Swapped swapped) { // a swapped-out page of shmem
+                                checks.expect(m.slot(swapped.slot()).state() == SlotState.IN_USE, offset);
                             }
                         });
                     }),
@@ -49,7 +54,8 @@ final class SwapInvariants {
                         });
                     }),
 
-            // An allocated swap slot without a reference is never freed.
+            // An allocated swap slot without a reference is never freed. COUNTS_HOLDERS marks the rule as slow, and
+            // SHOWS_AS_LEAK asks for a leak check when a violation is replayed on a real kernel.
             Invariant.named("SlotInUseIsReferenced")
                     .says("A slot in use is held by a swap entry, shmem, the swap cache or a swap cache bypass read.")
                     .harm("swap slot {0} leaks: it is allocated but unreferenced")
@@ -63,7 +69,8 @@ final class SwapInvariants {
                         });
                     }),
 
-            // Two swap cache pages for one slot would diverge.
+            // Two swap cache pages for one slot could get different contents. cachedAt returns just one page for a
+            // slot, so a second page would fail the comparison below.
             Invariant.named("SlotHasOnePage")
                     .says("A slot has at most one swap cache page.")
                     .risk("two pages cache one swap slot: page {0} may be lost")

@@ -10,24 +10,25 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.List;
 
 /**
- * The rule for dynamic tag storage. Hardware keeps the tags of a page at a fixed place in <em>tag storage</em>. That
- * memory is divided into blocks, and the kernel lends a block to data while no page needs it for tags. So:
+ * The invariants of dynamic tag storage. Hardware keeps the tags of each page at a fixed place in RAM, called <em>tag
+ * storage</em>. Tag storage is divided into blocks. While no page needs a block for its tags, the kernel may use the
+ * block for ordinary data. A page <em>has storage</em> once its block is reserved for tags. The rules are:
  *
  * <ol>
- *   <li>A block holds tags or data, never both. A page of tag storage cannot have tags itself.
- *   <li>A PTE may expose tags only once the page's block is reserved. Until then it is {@code PROT_NONE}, and the fault
- *       reserves the block, which first migrates its data away. Only one fault reserves storage at a time.
+ *   <li>A block holds tags or data, never both. A page inside tag storage cannot have tags itself.
+ *   <li>A PTE may give access to tags only if its page has storage. Until then the PTE <em>waits</em>: it is
+ *       {@code PROT_NONE}. The resulting fault migrates the data out of the block, and reserves the block. Only one
+ *       fault reserves storage at a time.
  *   <li>All pages of a folio get their storage together. A block counts the pages that use it, and is free for data
  *       again when the count drops to zero.
  * </ol>
  *
- * <p>Two monitors add the order within a step: tags are written only to reserved storage
- * ({@code TagsAreWrittenInStorage}), and caches are cleaned when a block changes its use
- * ({@code CachesAreCleanAtChangeOfUse}). The operations are in the chapter {@code tagstorage}.
+ * <p>The order of events within one step is checked elsewhere, in {@code TagMonitors}. The operations are in the
+ * package {@code op.tagstorage}.
  *
- * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check.
+ * <p>In the code, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check.
  * {@code m.managed()} says that tag storage is dynamic, and {@code page.reserved()} that the page has reserved its
- * block.
+ * block. {@code harm} and {@code risk} are the report's texts for actual and for possible damage.
  */
 final class TagStorageInvariants {
     static final List<Invariant> ALL = List.of(
@@ -72,7 +73,8 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.pages().forEach((id, page) -> {
                             if (page.reserved()) {
-                                // The block that holds this page's tags must have no data page.
+                                // The block for this page's tags must be empty of data. A page that is not taggable
+                                // has no such block; StorageIsNotTagged covers pages inside tag storage.
                                 checks.expect(!m.taggable(id) || m.empty(m.block(id)), id);
                             }
                         });
@@ -105,7 +107,8 @@ final class TagStorageInvariants {
                         });
                     }),
 
-            // The reference count of a tag storage block must match its users.
+            // accounting.storageUsers() has the reference count of each block, and m.users(block) lists the pages that
+            // have reserved the block. COUNTS_HOLDERS marks the rule as slow.
             Invariant.named("TagBlockCountMatchesUsers")
                     .says("The count of a block of tag storage is the number of pages whose tags are in it.")
                     .risk("tag storage block {0} is freed too early or never: tags and data may overwrite each other")
@@ -123,7 +126,8 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.mms().forEach((mm, space) -> {
                             if (space.call() instanceof Call.Reserving call) {
-                                // next() is the block that the call reserves next.
+                                // A fault is reserving the blocks for the folio of call.page(), one after the other.
+                                // call.next() is the block whose turn it is.
                                 boolean needsThisBlock =
                                         m.pagesOf(call.page()).stream().allMatch(m::taggable)
                                                 && m.blocks(call.page()).contains(call.next())

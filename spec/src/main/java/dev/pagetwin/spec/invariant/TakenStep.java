@@ -21,12 +21,15 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One step, with the states around it. The result and the later state may be those of a wrong implementation.
+ * A step that has been taken, with the states before and after it. Invariants about steps receive one of these. The
+ * result and the later state may come from a buggy implementation, so they need not be what the specification says.
  *
- * @param op the step without its race
- * @param hasRace whether another CPU has accessed a page meanwhile, which can only make pages young and dirty
+ * @param op the operation itself, never its {@link Raced} wrapper, which adds what another CPU does during the step
+ * @param hasRace whether another CPU accessed a page during the step. Such an access can only make pages young and
+ *     dirty
  */
 public record TakenStep(Machine before, Op op, boolean hasRace, Result result, Machine after) {
+    /** Takes an operation that may be wrapped in {@link Raced}, and unwraps it. */
     public TakenStep(Machine before, Op op, Result result, Machine after) {
         this(before, Raced.without(op), op instanceof Raced raced && raced.race() instanceof PteRace, result, after);
     }
@@ -50,7 +53,7 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
         return entry == null ? null : entry.page();
     }
 
-    /** A PTE after the step if it is present, else null. */
+    /** The PTE at the address after the step, or null if that PTE is not present or the process has exited. */
     Pte.@Nullable Present presentAfter(MmId mm, Va va) {
         return after.alive(mm) ? after.mm(mm).present(va) : null;
     }
@@ -60,11 +63,15 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
         void visit(MmId id, Mm old, Mm now);
     }
 
-    /** Visits the address spaces that exist in both states, except those that are still the same object. */
+    /**
+     * Visits the address spaces that exist both before and after the step, and that the step may have changed. States
+     * are immutable, so an address space that is still the same object is unchanged, and is skipped.
+     */
     void forChangedMms(MmVisitor visitor) {
-        for (int index = 0;
-                before.mms() != after.mms() && index < before.bounds().mms();
-                index++) {
+        if (before.mms() == after.mms()) {
+            return;
+        }
+        for (int index = 0; index < before.bounds().mms(); index++) {
             MmId id = MmId.of(index);
             Mm old = before.mms().get(id);
             Mm now = after.mms().get(id);
@@ -75,19 +82,21 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
     }
 
     /**
-     * Returns the call that this step is part of in an address space, or null. For the step that begins a fork, a
-     * moving mremap or {@code MADV_DONTNEED}, the call is built from the operation's arguments. For any other step it
-     * is the call that was in progress before.
+     * Returns the system call or fault of this address space to which the step belongs, or null if there is none.
+     *
+     * <p>Usually that is the {@link Call} that was in progress before the step. But the first step of a fork, a moving
+     * mremap or {@code MADV_DONTNEED} has no call in progress yet, so its call is built from the operation's arguments.
      */
     public @Nullable Call call(MmId id) {
         if (op instanceof Fork fork && fork.mm().equals(id)) {
-            return new Call.Forking(fork.child(), Va.of(0));
+            return new Call.Forking(fork.child(), /* next= */ Va.of(0));
         }
         if (op instanceof Mremap remap && remap.mm().equals(id)) {
             Va to = remap.to();
-            return to == null
-                    ? null
-                    : new Call.Moving(remap.va(), remap.len(), to, remap.size(), null, /* back= */ false);
+            if (to == null) { // the range is resized in place, and nothing moves
+                return null;
+            }
+            return new Call.Moving(remap.va(), remap.len(), to, remap.size(), /* next= */ null, /* back= */ false);
         }
         if (op instanceof Madvise advice && advice.mm().equals(id) && advice.advice() == Advice.DONTNEED) {
             return new Call.Zapping(advice.va(), advice.va().plus(advice.len() - 1), ZapReason.DONTNEED);

@@ -30,12 +30,12 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that PTEs follow their VMAs, and that VMAs follow the program's calls. The model stores a VMA's attributes
- * once for each page. {@code checks.expect(holds, location...)} records one check of the state {@code m}.
+ * Checks that PTEs follow their VMAs, and that VMAs follow the program's system calls. The model stores a separate
+ * {@link Vma} for each page. A system call may take several steps, and {@code mm.call()} is the one in progress.
+ * {@code checks.expect(holds, location...)} records one check.
  *
  * <p>For the second invariant, each system call is translated to a {@link Request}: a range, and the VMA that each page
- * of it must have afterwards. The translation uses none of the operations' code, so they cannot share a mistake.
- * {@code onKernels} says why an invariant cannot also be checked on a real kernel.
+ * of the range must have afterwards. This class shares no code with the operations, so it cannot repeat their mistakes.
  */
 final class VmaInvariants {
     static final List<Invariant> ALL = List.of(
@@ -66,7 +66,7 @@ final class VmaInvariants {
         if (call instanceof Call.Zapping zapping) { // an unmap; MADV_DONTNEED changes no VMA
             return zapping.reason() != ZapReason.DONTNEED && va.isBetween(zapping.first(), zapping.last());
         }
-        // While next() is null, mremap is still unmapping its destination and any truncated tail.
+        // A moving mremap first unmaps its destination and any truncated tail. During that phase, next() is null.
         return call instanceof Call.Moving moving && moving.next() == null && MoveRanges.isUnmapped(moving, va);
     }
 
@@ -76,25 +76,27 @@ final class VmaInvariants {
      */
     private static boolean matchesVma(Machine m, Pte pte, Vma vma) {
         boolean mapsShmem = pte instanceof Pte.Present present && m.file().holds(present.page());
-        if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) { // its page may have left the file
+        // A migration entry is exempt, since its page may have left the shmem file.
+        if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) {
             return false;
         }
         if (!(pte instanceof Pte.Mapped entry)) { // a swap or migration entry has no permissions to compare
             return true;
         }
-        boolean waitsForStorage = pte instanceof Pte.Present present && present.waits(); // PROT_NONE for now
+        // Such a PTE is PROT_NONE, whatever its VMA allows, until the kernel has reserved memory for the page's tags.
+        boolean waitsForStorage = pte instanceof Pte.Present present && present.waits();
         return entry.tagged() == vma.mte()
                 && (entry.prot().readable() || waitsForStorage) == vma.prot().readable()
                 && (!entry.prot().writable() || vma.prot().writable());
     }
 
-    /** The VMA that a call asks for at one page, or null for none. */
+    /** Maps the old VMA of one page to the VMA that a call asks for there. Null stands for no VMA. */
     private interface Change {
         @Nullable
         Vma apply(@Nullable Vma old, int pagesIntoRange);
     }
 
-    /** What a call asks for: the change of each of {@code len} pages from {@code first}, in one address space. */
+    /** A call's request: apply {@code change} to each of the {@code len} pages from {@code first}. */
     private record Request(MmId mm, Va first, int len, Change change) {}
 
     /** Checks each page: within the requested range it has the requested VMA, and elsewhere its old one. */
@@ -105,8 +107,8 @@ final class VmaInvariants {
             Request ownRequest = request != null && request.mm().equals(id) ? request : null;
             if (old != null && step.call(id) instanceof Call.Moving move) {
                 // A step that fails turns the move into its rollback, with source and destination exchanged.
-                Call.Moving rollback =
-                        new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
+                Call.Moving rollback = new Call.Moving(
+                        move.to(), move.size(), move.from(), move.len(), /* next= */ null, /* back= */ true);
                 checkMove(id, old, now, step.failed() ? rollback : move, checks);
             } else if (ownRequest != null || old == null || old.vmas() != now.vmas()) { // same object: no change
                 checkEachPage(id, old, now, ownRequest, checks);
@@ -133,8 +135,9 @@ final class VmaInvariants {
     }
 
     /**
-     * Checks a step of a moving mremap. Other addresses must never change. The source and the destination are checked
-     * only when the call ends. A rollback ({@code back}) moves the PTEs back to the old range, which has kept its VMAs.
+     * Checks a step of an mremap that moves {@code len} pages at {@code from} to {@code size} pages at {@code to}.
+     * These two ranges are checked only when the call ends, and no other VMA may ever change. In a rollback ({@code
+     * back}), {@code to} is the original range, which has kept its VMAs.
      */
     private static void checkMove(MmId id, Mm old, Mm now, Call.Moving move, Checks checks) {
         Vma source = old.vmas().get(move.from());
@@ -152,8 +155,8 @@ final class VmaInvariants {
     }
 
     /**
-     * Returns the request of a step that makes, removes or changes VMAs in place, or null for any other step. In each
-     * change, {@code old} is the previous VMA of the page {@code i} of the range, or null. mmap keeps an existing VMA.
+     * Returns the request that the operation makes, or null if it makes none. A moving mremap is left to checkMove. In
+     * each lambda, {@code i} is a page's index in the range, and {@code old} its previous VMA. mmap keeps an old VMA.
      */
     private static @Nullable Request request(Op op, Machine m) {
         if (op instanceof Mmap call) {

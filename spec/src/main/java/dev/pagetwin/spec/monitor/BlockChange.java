@@ -12,8 +12,9 @@ import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The ways in which one step can change a contpte block, an aligned group of PTEs that a TLB may hold as one entry.
- * They are counted so that a coverage report can show which of them a run has tested.
+ * The ways in which one step can change a contpte block. Such a block is an aligned group of PTEs with
+ * {@code PTE_CONT}, which a TLB may hold as one entry. The changes are counted, so that a coverage report can show
+ * which of them a run has tested.
  */
 public enum BlockChange {
     /** Installed as contpte in an empty range. */
@@ -32,25 +33,27 @@ public enum BlockChange {
     MOVED_UNFOLDED;
 
     /**
-     * Adds the block changes in one step's events to the counts. A step that has written to blocks ends with one
-     * {@link BlockAfterStep} event for each.
+     * Adds the block changes of one step to the counts.
+     *
+     * @param events what the step did. Each write of a PTE is a {@link PteWritten}. At the end of the list comes one
+     *     {@link BlockAfterStep} for each aligned group of PTEs that the step wrote to, contpte or not
      */
     public static void count(List<HardwareEvent> events, Map<BlockChange, Long> counts) {
-        // If the last event is no BlockAfterStep, the step has written to no block.
+        // Without a BlockAfterStep at the end, the step has written to no block.
         if (events.isEmpty() || !(events.get(events.size() - 1) instanceof BlockAfterStep)) {
             return;
         }
         Map<BlockChange, Long> found = new EnumMap<>(BlockChange.class);
+        // Whether the step has mapped a previously empty block with individual PTEs, without PTE_CONT.
         boolean filledWithoutCont = false;
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block) {
                 List<Translation> oldPtes = oldTranslations(block, events);
                 BlockChange change = classify(oldPtes, block);
-                boolean involvesContpte = change != null;
-                boolean wasFilled = oldPtes.isEmpty() && !block.valid().isEmpty();
-                filledWithoutCont |= wasFilled && !involvesContpte;
                 if (change != null) {
                     found.merge(change, 1L, Long::sum);
+                } else if (oldPtes.isEmpty() && !block.valid().isEmpty()) {
+                    filledWithoutCont = true;
                 }
             }
         }
@@ -66,7 +69,7 @@ public enum BlockChange {
         found.forEach((change, n) -> counts.merge(change, n, Long::sum));
     }
 
-    /** Returns the change of one block, or null if it was contpte neither before nor after the step. */
+    /** Returns the change of one block, or null if it had no {@code PTE_CONT} before the step and has none after. */
     private static @Nullable BlockChange classify(List<Translation> oldPtes, BlockAfterStep block) {
         boolean wasContiguous = oldPtes.stream().anyMatch(Translation::contiguous);
         if (block.contiguous()) {
@@ -88,7 +91,7 @@ public enum BlockChange {
         boolean[] seen = new boolean[block.entries().size()];
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written
-                    && written.pages() == 1
+                    && written.pages() == 1 // a PTE, not a PMD mapping
                     && written.mm().equals(block.mm())) {
                 int indexInBlock = written.va().index() - block.first().index();
                 if (indexInBlock >= 0 && indexInBlock < seen.length && !seen[indexInBlock]) {

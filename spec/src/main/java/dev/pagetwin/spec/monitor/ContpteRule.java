@@ -9,13 +9,14 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rule for a contpte block: an aligned group of {@code CONT_PTES} PTEs that {@code PTE_CONT} lets a TLB hold as one
- * entry. Hardware may then use any of the PTEs for any of the pages. So after every step, a block in which one PTE has
- * that bit is {@link #WHOLE}, {@link #ALIGNED} and {@link #UNIFORM}, and maps one folio.
+ * The rules for a contpte block: an aligned group of {@code CONT_PTES} PTEs with the bit {@code PTE_CONT}. A TLB may
+ * hold such a block as one entry, so hardware may use any of its PTEs for any of its pages. Therefore, after every
+ * step, a block in which any PTE has the bit must be {@link #WHOLE}, {@link #ALIGNED} and {@link #UNIFORM}, and must
+ * map one folio. Before the kernel clears, moves or protects a part of a block, it must clear the bit in all its PTEs.
+ * Setting or clearing the bit replaces valid PTEs, so the TLB rules of {@link MmuRule} apply too.
  *
- * <p>To <em>fold</em> a block is to set that bit in its PTEs, and to <em>unfold</em> it is to clear the bit. The code
- * under test chooses when to fold a block. It must unfold the block before it clears, moves or protects a part of it.
- * Folding and unfolding replace valid PTEs, so the TLB rules of {@link MmuRule} apply as to any other PTE.
+ * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
+ * does, in which {@code {0}} stands for the block's address. A {@link Monitor} checks a rule on each step of the model.
  */
 public enum ContpteRule {
     WHOLE(
@@ -29,14 +30,17 @@ public enum ContpteRule {
             "A contpte block maps consecutive, naturally aligned frames.",
             "Arm ARM rule RJQQTC; the comment in __contpte_try_fold()",
             "an access to the contpte block at {0} may reach the wrong page"),
-    /** Access flags and dirty bits may differ: hardware sets any one of them for the whole folio. */
+    /** Access flags and dirty bits may differ, since hardware sets such a flag in just one PTE of the block. */
     UNIFORM(
             "ContpteBlockIsUniform",
             "The PTEs of a contpte block have the same permissions and memory type.",
             "Arm ARM rule RJQQTC; the comment in contpte_wrprotect_ptes()",
             "an access to the contpte block at {0} may get the wrong permissions");
 
-    /** Linux's own rule: a block's PTEs share their access and dirty flags, and core mm tracks these per folio. */
+    /**
+     * A rule of Linux, not of the hardware. The PTEs of a block share their access and dirty flags, and core mm tracks
+     * these flags per folio. So a block must not span two folios.
+     */
     static final Monitor ONE_FOLIO = new Monitor(
             "ContpteBlockIsOneFolio",
             "A contpte block maps pages of one folio.",
@@ -87,8 +91,8 @@ public enum ContpteRule {
     /**
      * Whether a block obeys this rule.
      *
-     * @param ptes the block's PTEs from its start, as far as they are known; null is an invalid PTE
-     * @param size {@code CONT_PTES}
+     * @param ptes the block's PTEs from its start, with null for an invalid PTE. The list may end before the block does
+     * @param size the number of PTEs in a whole block ({@code CONT_PTES})
      */
     public boolean holds(List<@Nullable Descriptor> ptes, int size) {
         return IntStream.range(0, ptes.size()).allMatch(i -> holdsAt(ptes, i, size));
@@ -103,7 +107,7 @@ public enum ContpteRule {
         }));
     }
 
-    /** Returns a rule that checks the property on each contpte block that a step has written to. */
+    /** Returns the code of a monitor, which tests the property on each contpte block that a step has written to. */
     private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {
         return (before, events, checks) -> {
             for (HardwareEvent event : events) {
@@ -129,7 +133,8 @@ public enum ContpteRule {
         return switch (this) {
             case WHOLE -> pte.contiguous();
             case ALIGNED -> {
-                // Each PTE implies the frame at which the block starts. All PTEs must imply the same frame.
+                // PTE 3 with frame 35 implies that the block starts at frame 32. All PTEs must imply the same start,
+                // and that start must be a multiple of size.
                 long firstFrame = pte.frame() - index;
                 boolean continuesPrevious = previousPte == null || previousPte.frame() - previous == firstFrame;
                 yield pte.frame() % size == index && continuesPrevious;

@@ -5,8 +5,11 @@ package dev.pagetwin.spec.monitor;
  *
  * @param frame the first page frame that it maps; for a table entry, the frame of the next table
  * @param table whether it points to a table of the next level. All other flags of a table entry are false.
- * @param writable whether a write is allowed, at once or after hardware has set the dirty state (DBM)
- * @param dirty hardware's dirty state: whether a write is allowed without an update of the entry
+ * @param contiguous {@code PTE_CONT}: the entry is part of a block of entries that may share one TLB entry
+ * @param tagged whether the memory type is MTE's tagged memory
+ * @param user whether user space may access the memory
+ * @param writable whether writes are permitted. If the entry is not dirty yet, hardware makes it dirty first (DBM)
+ * @param dirty hardware's dirty state. Only while it is set can a write proceed without an update of the entry
  * @param softwareDirty Linux's {@code PTE_DIRTY}
  * @param young the access flag
  * @param special Linux's {@code PTE_SPECIAL}, which the zero page has
@@ -52,8 +55,9 @@ public record Descriptor(
     }
 
     /**
-     * Whether every access that this descriptor allows is allowed by the other too. Only a dirty descriptor allows
-     * writes: the first write through a clean one reads the page table again.
+     * Whether the other descriptor allows every access that this descriptor allows. For writes, {@code dirty} is
+     * compared rather than {@code writable}. A clean entry in a TLB lets no write through: hardware first reads the
+     * page table again.
      */
     boolean allowsNoMoreThan(Descriptor other) {
         return tagged == other.tagged
@@ -85,7 +89,7 @@ public record Descriptor(
                 && attributes == other.attributes;
     }
 
-    /** Whether Linux takes the entry for dirty ({@code pte_dirty}): by the hardware's state or by its own bit. */
+    /** Whether Linux considers the entry dirty ({@code pte_dirty}), by hardware's dirty state or by its own bit. */
     boolean isPteDirty() {
         return dirty || softwareDirty;
     }

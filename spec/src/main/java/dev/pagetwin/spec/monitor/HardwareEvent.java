@@ -26,11 +26,11 @@ public sealed interface HardwareEvent {
     /** {@code PG_mte_tagged} was set. */
     record FlagSet(Pfn page) implements HardwareEvent {}
 
-    /** Tags of the page were written though no tag storage is reserved for it. */
+    /** Tags of the page were written, although its tag storage block was not reserved for tags. */
     record TagsWrittenWithoutStorage(Pfn page) implements HardwareEvent {}
 
     /**
-     * Tags may now be written to the tag storage block.
+     * The tag storage block was reserved for tags, so tags may now be written to it.
      *
      * @param dirtyData whether the block has dirty data cache lines
      */
@@ -39,7 +39,7 @@ public sealed interface HardwareEvent {
     /**
      * The tag storage block went back to the page allocator.
      *
-     * @param dirtyPage a page with dirty tag cache lines in the block, or null
+     * @param dirtyPage a page whose tags are in the block and still have dirty cache lines, or null if there is none
      */
     record BlockReleased(Pfn block, @Nullable Pfn dirtyPage) implements HardwareEvent {}
 
@@ -63,7 +63,7 @@ public sealed interface HardwareEvent {
             @Nullable Translation now) implements HardwareEvent {}
 
     /**
-     * Hardware updated a PTE for an access of another CPU.
+     * Another CPU accessed a page during the step, and hardware set the access flag or the dirty state in its PTE.
      *
      * @param dirty whether the access was a store
      * @param contiguous whether the PTE had {@code PTE_CONT}
@@ -71,12 +71,15 @@ public sealed interface HardwareEvent {
     record Marked(Va va, boolean dirty, boolean contiguous) implements HardwareEvent {}
 
     /**
-     * A store raced with the step, and its dirty bit was lost. The implementation has ended in a state that the
-     * specification does not allow, and a PTE or folio is clean although it is dirty in an allowed state.
+     * Another CPU stored to a page during the step, and the step lost the dirty bit of that store. This event is added
+     * after the step, if a PTE or folio has ended up clean where the specification has it dirty.
      */
     record EndedClean() implements HardwareEvent {}
 
-    /** The PTE had this valid value at some moment while a lockless reader was reading its contpte block. */
+    /**
+     * The PTE at {@code va} had this valid value at some moment during a lockless read of its contpte block. These
+     * events list the values that the reader could have seen.
+     */
     record Held(Va va, Translation pte) implements HardwareEvent {}
 
     /** {@code ptep_get_lockless} returned a valid PTE. */
@@ -92,14 +95,15 @@ public sealed interface HardwareEvent {
             agents = Set.copyOf(agents);
         }
 
-        /** Whether the flush covers at least one of the {@code pages} pages from {@code start}. */
-        boolean overlaps(MmId space, int start, int pages) {
-            return mm.equals(space) && first.index() < start + pages && start <= last.index();
+        /** Whether the flush covers at least one of {@code count} pages, starting at virtual page {@code start}. */
+        boolean overlaps(MmId space, int start, int count) {
+            return mm.equals(space) && first.index() < start + count && start <= last.index();
         }
     }
 
     /**
-     * The PTEs of an aligned block, as they are after a step that wrote some of them.
+     * The PTEs of an aligned group of {@code CONT_PTES} PTEs, after a step that wrote some of them. The group need not
+     * have {@code PTE_CONT}.
      *
      * @param entries in address order; null is an invalid PTE
      * @param folios the folios that they map
@@ -126,13 +130,13 @@ public sealed interface HardwareEvent {
     /**
      * The hardware's view of a valid PTE.
      *
-     * @param page the frame; for the zero page, one past the last PFN
+     * @param page the frame. The zero page has no frame in the model, and gets the number after the last frame
      * @param contiguous whether {@code PTE_CONT} is set
      * @param writable whether software allows writes
-     * @param writes whether hardware allows writes. If only {@code writable} is set, the PTE is clean. A write then
-     *     makes the PTE dirty if the CPU or device can update PTEs, and faults if it cannot
+     * @param writes whether hardware allows writes at once. A PTE that is {@code writable} without {@code writes} is
+     *     clean. A write through it makes it dirty, or faults if the CPU or device cannot update PTEs
      * @param tagged whether it has the tagged memory attribute
-     * @param dirty whether software takes it for dirty
+     * @param dirty whether software considers it dirty
      * @param young the access flag
      */
     record Translation(

@@ -7,13 +7,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Applies the {@link MmuRule}s to a sequence of {@link MmuEvent}s, from the model or from a traced kernel, and holds
- * the results: the violations, and how often each rule applied. The rules themselves are in {@link Tlb},
- * {@link TagExposure} and {@link Rewrites}, which report here.
+ * Checks a sequence of page table stores, TLB flushes and barriers ({@link MmuEvent}s) against Arm's rules for changing
+ * a page table ({@link MmuRule}s). The events come from the model or from a traced kernel. An instance holds the
+ * results: each violation ({@link Breach}), and how often each rule applied. The code of the rules is in {@link Tlb},
+ * {@link TagExposure} and {@link Rewrites}, which report their results to this class.
  *
- * <p>Most violations are failures. If a rule has no known source or harm ({@link Rationale}), its violation fails
- * nothing and only <em>asks for review</em> by a person. An {@link Exemption} is a deliberate departure of Linux from a
- * rule. The caller chooses which exemptions are granted.
+ * <p>Most violations are <em>failures</em>. But some rules have no documented source, or no known harm. A violation of
+ * such a rule does not fail the run, and only <em>asks for review</em> by a person.
+ *
+ * <p>An {@link Exemption} is a case in which Linux breaks a rule on purpose. The caller chooses which exemptions are
+ * granted, that is, not reported.
  */
 public final class MmuChecks {
     private final Set<Exemption> granted;
@@ -61,7 +64,7 @@ public final class MmuChecks {
         private final TagExposure tags;
         private final Rewrites rewrites;
 
-        /** See {@link MmuChecks#of}. */
+        /** The parameters are those of {@link MmuChecks#of}. */
         public Feed(int bbmLevel, Set<Exemption> granted) {
             checks = new MmuChecks(granted);
             tlb = new Tlb(checks, bbmLevel);
@@ -69,13 +72,13 @@ public final class MmuChecks {
             rewrites = new Rewrites(checks);
         }
 
-        /** Returns the checks of all events so far. */
+        /** Checks the next events, and returns the results of all events so far. */
         public MmuChecks apply(List<MmuEvent> events) {
             events.forEach(this::accept);
             return checks;
         }
 
-        /** Returns the checks of the events so far, up to the first failure. */
+        /** Like {@link #apply}, but ignores the events after the first failure. */
         public MmuChecks applyUntilFailure(List<MmuEvent> events) {
             for (int i = 0; i < events.size() && checks.firstFailure == null; i++) {
                 accept(events.get(i));
@@ -91,7 +94,7 @@ public final class MmuChecks {
     }
 
     /**
-     * The violations, in the order in which they became certain. For a rule that only asks for review, the list has
+     * The violations, in the order in which they were recorded. For a rule that only asks for review, the list has
      * just the first violation.
      */
     public List<Breach> breaches() {
@@ -108,7 +111,7 @@ public final class MmuChecks {
         return forReview.stream().map(MmuRule::title).toList();
     }
 
-    /** How often the rule's precondition held. */
+    /** How often the rule applied, whether or not it was obeyed. */
     public long reached(MmuRule rule) {
         return reached[rule.ordinal()];
     }
@@ -123,7 +126,7 @@ public final class MmuChecks {
         reached[rule.ordinal()]++;
     }
 
-    /** Counts a check of the rule, and records its violation unless that is null. */
+    /** Counts a place where the rule applies, and records the violation there. Null means that the rule was obeyed. */
     void expect(MmuRule rule, @Nullable Breach breach) {
         reached[rule.ordinal()]++;
         if (breach != null) {
@@ -137,16 +140,19 @@ public final class MmuChecks {
         if (fails && firstFailure == null) {
             firstFailure = breach;
         }
-        // A rule that only asks for review may be broken many times in a run. Only its first violation is kept.
-        if (fails || forReview.add(breach.rule())) {
+        if (fails) {
+            breaches.add(breach);
+        } else if (!forReview.contains(breach.rule())) {
+            // A rule that only asks for review may be broken many times in a run. Only its first violation is kept.
+            forReview.add(breach.rule());
             breaches.add(breach);
         }
         return true;
     }
 
     /**
-     * Whether the exemption is granted. Each grant is counted, so call this only where a rule would otherwise be
-     * broken.
+     * Returns whether the exemption is granted, and if so counts one use of it. So call this only where a rule would
+     * otherwise be broken.
      */
     boolean exempts(Exemption exemption) {
         if (!granted.contains(exemption)) {

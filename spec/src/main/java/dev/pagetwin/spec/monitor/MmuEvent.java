@@ -4,8 +4,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One action of a CPU that matters to the translation of user addresses: a page table store, a TLB flush, a barrier,
- * and so on. The events come from the trace of a real kernel, or from {@link ModelTlbs}. {@link MmuChecks} checks a
- * sequence of them against the {@link MmuRule}s.
+ * and so on. The events come from the trace of a real kernel, or are translated from a step of the model by
+ * {@link ModelTlbs}. {@link MmuChecks} checks a sequence of them against Arm's rules for changing a page table.
  *
  * <p>Addresses and sizes are in pages. An {@code asid} identifies an address space, and a {@code frame} is a page frame
  * number.
@@ -16,7 +16,7 @@ public sealed interface MmuEvent {
      *
      * @param page the first virtual page that the entry translates
      * @param pages the number of pages that the entry translates
-     * @param block the number of entries in a contiguous block at its level
+     * @param block how many entries of this level form a contiguous block, which a TLB may hold as one entry
      */
     record Entry(int asid, long page, long pages, int block) {
         /** The number of pages that one TLB entry for the descriptor may translate. The range is naturally aligned. */
@@ -30,13 +30,13 @@ public sealed interface MmuEvent {
      *
      * @param was the old descriptor, or null if it was invalid
      * @param now the new descriptor, or null if it is invalid
-     * @param atomic whether the old value was read in the same access
+     * @param atomic whether the store was an atomic exchange, which also read the old value
      * @param cpus one bit for each CPU that has run this address space
      */
     record Stored(
             Entry entry, @Nullable Descriptor was, @Nullable Descriptor now, boolean atomic, int cpus, long thread)
             implements MmuEvent {
-        /** Whether other CPUs may hold the old translation. */
+        /** Whether a CPU other than {@code cpu} may hold the old translation. */
         boolean mayBeCachedBeyond(int cpu) {
             int onlyThisCpu = 1 << cpu;
             return cpus != onlyThisCpu;
@@ -50,13 +50,13 @@ public sealed interface MmuEvent {
     record Placeholder(Entry entry, boolean set, long thread) implements MmuEvent {}
 
     /**
-     * A {@code TLBI}.
+     * A {@code TLBI} instruction, which invalidates TLB entries.
      *
-     * @param asid the address space, or {@link #ANY}
+     * @param asid the address space, or {@link #ANY} for all address spaces
      * @param end the exclusive end of the range; {@link Long#MAX_VALUE} if the instruction takes no address
-     * @param hint the level hint, as the size of a leaf entry in pages, or {@link #ANY}
-     * @param lastLevel whether the walk caches are left alone
-     * @param local whether other CPUs are left alone
+     * @param hint the size in pages of the mappings to invalidate (the level hint), or {@link #ANY} if there is no hint
+     * @param lastLevel whether only mappings are invalidated, and not the cached pointers to page tables (walk caches)
+     * @param local whether only this CPU's TLB is affected
      */
     record Invalidated(int asid, long first, long end, long hint, boolean lastLevel, boolean local, int cpu)
             implements MmuEvent {
@@ -76,7 +76,7 @@ public sealed interface MmuEvent {
      * A {@code DSB} that orders stores.
      *
      * @param full whether it also waits for this CPU's {@code TLBI}s
-     * @param local whether it holds for this CPU only
+     * @param local whether its effect is limited to this CPU
      */
     record Barrier(boolean full, boolean local, int cpu) implements MmuEvent {}
 
@@ -87,16 +87,21 @@ public sealed interface MmuEvent {
     record Ordered() implements MmuEvent {}
 
     /**
-     * A thread began a system call that revokes access to a range, such as munmap or mprotect. Once the call has
-     * succeeded, no write may go through the old translations of that range. If the call removes a {@link Placeholder},
-     * the old translation of that PTE must not be used either.
+     * A thread began a system call that revokes write access to a range, and possibly read access: munmap or mprotect,
+     * for example. Once the call has succeeded, no TLB may still allow a revoked access to the range. The same holds
+     * for a PTE whose {@link Placeholder} the call removes.
      *
      * @param end the exclusive end of the range
      * @param reads whether the call revokes read access too
      */
     record Revoking(int asid, long first, long end, boolean reads, long thread) implements MmuEvent {}
 
-    /** A thread returned to user space. {@code succeeded} has a meaning only after {@link Revoking}. */
+    /**
+     * A thread returned to user space.
+     *
+     * @param succeeded whether its system call succeeded. This is meaningful only for a call that began with a
+     *     {@link Revoking} event
+     */
     record Returned(int asid, long thread, boolean succeeded) implements MmuEvent {
         public Returned(int asid, long thread) {
             this(asid, thread, /* succeeded= */ true);
@@ -110,8 +115,8 @@ public sealed interface MmuEvent {
     record Unlocked(long thread) implements MmuEvent {}
 
     /**
-     * A frame was given a clean entry, and its folio is clean too. Reported just before {@link Unlocked}; hardware
-     * cannot see this.
+     * The thread has mapped the frame with a clean entry, and the folio's dirty flag is clear too. Hardware cannot see
+     * that flag, so the trace adds this event just before {@link Unlocked}.
      */
     record CleanFolio(long frame, long thread) implements MmuEvent {}
 
@@ -119,21 +124,21 @@ public sealed interface MmuEvent {
     record Ended(int asid) implements MmuEvent {}
 
     /**
-     * No thread could run. If a thread has changed a PTE and not flushed it yet, that thread has therefore gone to
-     * sleep, and was not merely preempted.
+     * No thread could run. So if a thread still has a PTE to flush at this point, it has gone to sleep without
+     * flushing. It was not merely preempted.
      */
     record Idle() implements MmuEvent {}
 
-    /** A frame was cleared, or a page was copied into it. That is how hardware sees an allocation. */
+    /** A frame was zeroed, or a page was copied into it. To hardware, this is the only sign of an allocation. */
     record Filled(long frame, long thread) implements MmuEvent {}
 
-    /** Frames went to or came from the page allocator. Hardware cannot see this. */
+    /** {@code frames} frames from {@code frame} on were freed or allocated. Hardware cannot see this. */
     record Recycled(long frame, long frames) implements MmuEvent {}
 
     /**
      * Tags of a frame were written.
      *
-     * @param wholePage whether by the instructions that initialise or restore whole pages
+     * @param wholePage whether they were written by the instructions that initialise or restore a whole page's tags
      */
     record TagsFilled(long frame, boolean wholePage, long thread) implements MmuEvent {}
 }

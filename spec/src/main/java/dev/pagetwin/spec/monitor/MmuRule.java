@@ -3,9 +3,13 @@ package dev.pagetwin.spec.monitor;
 import dev.pagetwin.spec.KernelCheck;
 
 /**
- * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. Each rule has four texts: its
- * name in reports, the rule as a sentence, its source, and the harm that a violation does, in which {@code {0}} stands
- * for the address. A rule with an empty harm fails no run, and only asks a person to review the code.
+ * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them, both to the steps of the model
+ * and to traces of real kernels.
+ *
+ * <p>Each rule has four texts: its name in reports, the rule as a sentence, its source, and the harm that a violation
+ * does. In the harm, {@code {0}} stands for the address. If the harm is empty, a violation does not fail the run, and
+ * only asks a person to review the code. A <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which a
+ * TLB may hold as one entry.
  */
 public enum MmuRule {
     /**
@@ -18,7 +22,10 @@ public enum MmuRule {
             "Arm ARM rule RNGLXZ, for PTE_CONT; the comments in contpte_convert(),"
                     + " pgattr_change_is_safe() and wp_page_copy()",
             "a TLB may hold two conflicting translations of {0}"),
-    /** Only asks for review. A stale entry that allows more than the new PTE breaks {@link #NO_STALE_TRANSLATION}. */
+    /**
+     * The sources disagree on this rule, and no harm is known, so a violation only asks for review. The harmful case,
+     * a stale TLB entry that allows more than the new PTE, is covered by {@link #NO_STALE_TRANSLATION}.
+     */
     BLOCK_FLUSHED_BEFORE_SET(
             "BlockFlushedBeforeSet",
             "A contiguous block that was cleared is flushed before it is set with other permissions.",
@@ -27,8 +34,9 @@ public enum MmuRule {
                     + " changes them in place",
             ""),
     /**
-     * On a real kernel, a step ends when the thread that changed the PTE returns to user space. For a kernel thread, it
-     * ends when the thread sleeps. The rule also covers walk caches, which hold upper-level entries.
+     * A real kernel has no steps, so there the flush is due when the thread that changed the PTE returns to user space.
+     * For a kernel thread, it is due when the thread sleeps. The rule also covers walk caches, which hold upper-level
+     * entries.
      */
     NO_STALE_TRANSLATION(
             "NoStaleTranslation",
@@ -37,8 +45,9 @@ public enum MmuRule {
                     + " \"TLB Invalidation\" in asm/tlbflush.h",
             "an access to {0} uses a stale TLB entry"),
     /**
-     * A thread <em>owes</em> a flush from the time it clears a PTE until it has flushed that PTE. If munmap in another
-     * thread finds the PTE already cleared, it sees nothing to flush, but must still make sure of the flush.
+     * A thread <em>owes</em> a flush from the time it clears a PTE until it has flushed that PTE. Suppose that munmap
+     * in another thread meanwhile finds the PTE already cleared. munmap has nothing to flush itself, but must not
+     * return before the owed flush is done.
      */
     OWED_FLUSH_IS_AWAITED(
             "OwedFlushIsAwaited",
@@ -56,6 +65,7 @@ public enum MmuRule {
             "A clean PTE that hardware may make dirty is changed only atomically, and its dirty bit is never lost.",
             "the comment and the warnings in __check_safe_pte_update()",
             "a write to {0} leaves no dirty bit, so reclaim may discard it"),
+    /** To <em>fold</em> PTEs is to make them a contiguous block. */
     DIRTY_STATE_IS_KEPT(
             "DirtyStateIsKept",
             "When a dirty PTE is protected, moved, folded or split, the new PTE or the folio is dirty.",

@@ -15,10 +15,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Applies the {@link MmuRule}s to a step of the model. The rules are written for the events of a real kernel
- * ({@link MmuEvent}), so this class translates the model's simpler {@link HardwareEvent}s: the step runs in one thread
- * on one CPU, each PTE is written atomically, each flush is a complete {@code DSB}, {@code TLBI}, {@code DSB}, and the
- * step ends with a return to user space.
+ * Checks a step of the model against Arm's rules for changing a page table ({@link MmuRule}). The rules are written for
+ * the events of a real kernel ({@link MmuEvent}). The model records simpler events ({@link HardwareEvent}), so this
+ * class translates them, as follows:
+ *
+ * <ul>
+ *   <li>The step runs in one thread on one CPU, and ends with a return to user space.
+ *   <li>Each PTE is written atomically.
+ *   <li>Each flush is the complete sequence {@code DSB}, {@code TLBI}, {@code DSB}.
+ * </ul>
  */
 final class ModelTlbs {
     private static final int THE_CPU = 0;
@@ -31,21 +36,26 @@ final class ModelTlbs {
     /**
      * Returns the step's violations of a rule. An {@link Agent} is a CPU or device with a TLB of its own. If some flush
      * does not reach all agents, the step is checked once for each agent, with only the flushes that reach that agent.
+     *
+     * @param step the events of the step, in order
+     * @param bounds the model's sizes and options, which give the size of a contpte block and the kind of CPU
      */
     static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, Bounds bounds) {
-        if (flushesAtOnce(step)) {
+        if (onlyClearsAndFlushesAtOnce(step)) {
             return List.of();
         }
         List<Breach> breaches = new ArrayList<>();
-        boolean agentsDiffer = step.stream()
+        boolean hasPartialFlush = step.stream()
                 .anyMatch(event ->
                         event instanceof Flushed flush && flush.agents().size() < Agent.values().length);
-        for (Agent agent : agentsDiffer ? List.of(Agent.values()) : List.of(Agent.CPU)) {
+        List<Agent> agentsToCheck = hasPartialFlush ? List.of(Agent.values()) : List.of(Agent.CPU);
+        for (Agent agent : agentsToCheck) {
             List<MmuEvent> events = seenBy(agent, step, bounds.contPtes());
             if (!events.isEmpty()) {
+                // The return is the deadline for all flushes of this thread, in whatever address space.
                 events.add(new Returned(FIRST_ASID, THE_THREAD));
-                // Another CPU may keep a stale entry that allows less than the new PTE. That costs only a spurious
-                // fault.
+                // Another CPU is allowed to keep a stale entry that permits less than the new PTE, since that costs
+                // only a spurious fault.
                 Set<Exemption> granted = agent == Agent.OTHER_CPU ? Set.of(Exemption.SPURIOUS_FAULT) : Set.of();
                 breaches.addAll(MmuChecks.of(events, bounds.profile().cpu().bbmLevel(), granted)
                         .breaches());
@@ -56,10 +66,10 @@ final class ModelTlbs {
     }
 
     /**
-     * Whether each valid entry that the step changes is only cleared, and is flushed by the very next event. This
-     * common case cannot break a rule, so it needs no simulation.
+     * Whether the step does nothing to valid entries but clear them, and flushes each for all agents in the very next
+     * event. This common case cannot break a rule, so it needs no further check.
      */
-    private static boolean flushesAtOnce(List<HardwareEvent> step) {
+    private static boolean onlyClearsAndFlushesAtOnce(List<HardwareEvent> step) {
         for (int i = 0; i < step.size(); i++) {
             if (step.get(i) instanceof PteWritten written && written.was() != null) {
                 boolean flushed = i + 1 < step.size()

@@ -7,10 +7,17 @@ import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import java.util.List;
 
 /**
- * The monitors for a step during which another CPU uses the page table. {@code Raced} says what that CPU may do: its
- * stores set dirty bits, which the step must not lose, and it may read a PTE without the lock.
+ * Checks a step during which another CPU uses the page table. That CPU may store to a page, which sets a dirty bit, or
+ * may read a PTE without taking the lock.
+ *
+ * <p>Each check is a {@link Monitor}: a rule about the list of {@code events} that one step has recorded. Its code
+ * calls {@code checks.expect(holds, address)} for each event to which the rule applies.
  */
 final class RaceMonitors {
+    /**
+     * A dirty {@code Marked} event says that the other CPU's store made a PTE dirty. An {@code EndedClean} event says
+     * that this dirty bit was missing after the step.
+     */
     static final Monitor NO_LOST_DIRTY_BIT = new Monitor(MmuRule.NO_LOST_DIRTY_BIT, (before, events, checks) -> {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.Marked mark && mark.dirty()) {
@@ -19,7 +26,11 @@ final class RaceMonitors {
         }
     });
 
-    /** The reader may retry, see no PTE, or leave out the flags of the block's other PTEs. */
+    /**
+     * {@code ptep_get_lockless} collects the young and dirty bits from all PTEs of a contpte block, while the step may
+     * be changing them. The reader is allowed to retry, to find no PTE, or to miss bits of the block's other PTEs. But
+     * it must not return a bit that belongs to another mapping.
+     */
     static final Monitor LOCKLESS_READ_IS_CONSISTENT = new Monitor(
             "LocklessReadIsConsistent",
             "A lockless reader returns a value that the PTE had, with no flags of another mapping.",
@@ -37,24 +48,28 @@ final class RaceMonitors {
 
     private RaceMonitors() {}
 
-    /** Whether the PTE had the value that was read, and each young or dirty bit in it comes from the same mapping. */
+    /**
+     * Whether the result of the read is justified by the {@link Held} events, which list every value that the block's
+     * PTEs had during the read. The mapping that was returned must have existed at the reader's address. If the result
+     * is young or dirty, then some PTE of the same mapping must have been so too.
+     */
     private static boolean isConsistent(ReadLockless read, List<HardwareEvent> events) {
         boolean existed = false;
-        boolean young = false;
-        boolean dirty = false;
+        boolean mayBeYoung = false;
+        boolean mayBeDirty = false;
         for (HardwareEvent event : events) {
             if (event instanceof Held held && isOfSameMapping(held, read)) {
                 existed |= held.va().equals(read.va());
-                young |= held.pte().young();
-                dirty |= held.pte().dirty();
+                mayBeYoung |= held.pte().young();
+                mayBeDirty |= held.pte().dirty();
             }
         }
         return existed
-                && (young || !read.pte().young())
-                && (dirty || !read.pte().dirty());
+                && (mayBeYoung || !read.pte().young())
+                && (mayBeDirty || !read.pte().dirty());
     }
 
-    /** Whether the PTE is the reader's own, or one that could be in a contpte block with it. */
+    /** Whether the held value is the PTE that was read, or could be in one contpte block with that PTE. */
     private static boolean isOfSameMapping(Held held, ReadLockless read) {
         Translation pte = held.pte();
         // Within a block, frame and address advance together, so their difference is the same for all its PTEs.

@@ -11,13 +11,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Checks {@link MmuRule#OWED_FLUSH_IS_AWAITED} for {@link Tlb}. The rule is about this race:
+ * Checks that a system call which revokes access, such as munmap, does not return while a TLB still allows that access
+ * ({@link MmuRule#OWED_FLUSH_IS_AWAITED}). {@link Tlb} passes the events to this class. The rule is about this race:
  *
  * <ol>
  *   <li>Reclaim clears a PTE, and defers the TLB flush. It now <em>owes</em> that flush.
  *   <li>Another thread calls munmap or mprotect on the page. It finds no valid PTE, and so has nothing to flush.
  *   <li>If that call returns before reclaim has flushed, the process can still access the page through the TLB.
  * </ol>
+ *
+ * <p>A {@link StaleTranslation} is the old value of an overwritten PTE, which a TLB may hold until the flush.
  */
 final class RevokingCalls {
     /** Finds the translations of an address space that are stale now and match a predicate. */
@@ -35,22 +38,32 @@ final class RevokingCalls {
         this.checks = checks;
     }
 
+    /** Starts a call, and notes the stale translations in its range that allow an access which the call revokes. */
     void begin(Revoking call, StaleLookup lookup) {
         List<StaleTranslation> owed = lookup.find(call.asid(), stale -> stale.isRevokedBy(call));
         byThread.put(call.thread(), new RunningCall(call, new HashSet<>(owed)));
     }
 
-    /** Notes that a swap or migration entry was set or removed where the PTE of a stale translation has been. */
+    /**
+     * Handles the setting or removal of a swap or migration entry (a {@link Placeholder}), in a PTE that was cleared
+     * and has not been flushed yet.
+     *
+     * @param stale the old translation of that PTE
+     */
     void changePlaceholder(Placeholder change, StaleTranslation stale) {
-        RunningCall running = byThread.get(change.thread());
-        if (stale.store.thread() == change.thread()) {
+        RunningCall running = byThread.get(change.thread()); // null if the thread is not in a revoking call
+        boolean threadOwesFlush = stale.store.thread() == change.thread(); // this thread has cleared the PTE
+        if (threadOwesFlush) {
+            // While the PTE holds a swap or migration entry, the page's contents are still needed.
             stale.contentsKept = change.set();
-            // A correct call flushes before it removes the entry, so the rule counts as reached here.
+            // For coverage, count the race here if another thread is revoking this translation. In a correct kernel,
+            // that thread flushes before it removes the entry, so it never gets to the branch below.
             if (running == null && byThread.values().stream().anyMatch(other -> stale.isRevokedBy(other.call))) {
                 checks.countReached(MmuRule.OWED_FLUSH_IS_AWAITED);
             }
         } else if (running != null && !change.set() && stale.contentsKept && stale.allowsRevokedAccess(running.call)) {
-            // The call removes the entry of another thread, and so relies on that thread's flush.
+            // A revoking call removes the entry that another thread has set. The flush that the other thread owes
+            // must now be done before this call returns.
             running.owed.add(stale);
         }
     }
@@ -61,7 +74,8 @@ final class RevokingCalls {
         if (running != null && !running.owed.isEmpty() && returned.succeeded()) {
             List<StaleTranslation> unflushed = lookup.find(returned.asid(), running.owed::contains);
             MmuRule rule = MmuRule.OWED_FLUSH_IS_AWAITED;
-            checks.expect(rule, unflushed.isEmpty() ? null : unflushed.get(0).breach(rule, returned));
+            Breach violation = unflushed.isEmpty() ? null : unflushed.get(0).breach(rule, returned);
+            checks.expect(rule, violation);
         }
     }
 }

@@ -11,10 +11,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks {@link MmuRule#DIRTY_STATE_IS_KEPT}: when the kernel rewrites a dirty PTE, the new PTE or the folio must be
  * dirty.
  *
- * <p>A new entry counts as the rewrite of an old one if the same thread maps the same frame before it drops a spinlock.
- * An entry that is written after the unlock does not count, since it may come from a new page fault. If a rewrite turns
- * a dirty entry into a clean one, the violation is only noted as pending. It is reported once a
- * {@link MmuEvent.CleanFolio} event shows that the folio is clean too.
+ * <p>A new entry counts as a <em>rewrite</em> if one thread removes a mapping of a frame and maps that frame again,
+ * without dropping a spinlock in between. After an unlock, the new entry could come from an unrelated page fault.
+ *
+ * <p>A rewrite from a dirty to a clean entry is correct if the kernel has marked the folio dirty instead. So the
+ * violation ({@link Breach}) is at first only <em>pending</em>. It is reported if a {@link MmuEvent.CleanFolio} event
+ * shows that the folio is clean too.
  */
 final class Rewrites {
     private final MmuChecks checks;
@@ -22,7 +24,7 @@ final class Rewrites {
     /** For each thread, its stores since it last dropped a spinlock. */
     private final Map<Long, CriticalSection> sections = new HashMap<>();
 
-    /** The threads in a call that takes only write access away, as {@code MADV_FREE} does. */
+    /** The threads that are in a system call which revokes write access but not read access, like {@code MADV_FREE}. */
     private final Set<Long> revokingWrites = new HashSet<>();
 
     Rewrites(MmuChecks checks) {
@@ -51,7 +53,7 @@ final class Rewrites {
 
     /** The stores of one thread since it last dropped a spinlock. */
     private final class CriticalSection {
-        /** The stores that removed an entry, by the entry's first frame. */
+        /** The stores that cleared or overwrote a mapping, by the first frame of that old mapping. */
         private final Map<Long, Stored> removed = new HashMap<>();
 
         /** For each frame whose entry lost its dirty state, the violation to report if the folio is clean too. */
@@ -61,19 +63,19 @@ final class Rewrites {
         private long largestPages = 1;
 
         void store(Stored store) {
-            Descriptor was = store.was();
-            Descriptor now = store.now();
+            Descriptor was = store.was(); // the old entry, or null if it was invalid
+            Descriptor now = store.now(); // the new entry, or null if it is invalid
             // Tables and special pages, such as the zero page, have no dirty state to keep.
             if (was != null && !was.table() && !was.special()) {
                 removed.put(was.frame(), store);
                 largestPages = Math.max(largestPages, store.entry().pages());
             }
             if (now != null && !now.table()) {
-                Stored old = findRemovalOf(now.frame());
-                Descriptor oldDescriptor = old == null ? null : old.was();
-                // The entry is either changed in place by this store, or was cleared by an earlier one.
-                if (old != null && oldDescriptor != null && (old == store || old.now() == null)) {
-                    checkRewrite(old, oldDescriptor, store, now);
+                Stored removal = findRemovalOf(now.frame());
+                Descriptor oldDescriptor = removal == null ? null : removal.was();
+                // This store is a rewrite if it overwrites the old mapping itself, or if an earlier store cleared it.
+                if (removal != null && oldDescriptor != null && (removal == store || removal.now() == null)) {
+                    checkRewrite(removal, oldDescriptor, store, now);
                 }
             }
         }
@@ -86,18 +88,24 @@ final class Rewrites {
             if (removed.containsKey(frame)) {
                 return removed.get(frame);
             }
-            // Round down to the first frame of a huge mapping. largestPages is a power of two.
+            // Round down to a multiple of largestPages, a power of two: with 512 pages, frame 1030 gives 1024.
             long alignedFrame = frame & -largestPages;
             Stored hugeEntry = removed.get(alignedFrame);
             return hugeEntry != null && hugeEntry.entry().pages() == largestPages ? hugeEntry : null;
         }
 
-        /** Notes a pending violation if the rewrite loses the dirty state, and drops it if the new entry is dirty. */
-        private void checkRewrite(Stored old, Descriptor was, Stored store, Descriptor now) {
+        /**
+         * Notes a pending violation if the rewrite loses the dirty state. If the new entry is dirty, cancels any
+         * violation that is pending for its frame.
+         *
+         * @param removal the store that removed the old entry, {@code was}
+         * @param store the store that writes the new entry, {@code now}
+         */
+        private void checkRewrite(Stored removal, Descriptor was, Stored store, Descriptor now) {
             boolean inPlace =
-                    old.entry().equals(store.entry()) && was.hasSameMappingAs(now) && was.hasSamePermissionsAs(now);
-            // MADV_FREE clears the young and the dirty bit, in either order. So the PTE is either old by now, or the
-            // thread is in a call that revokes write access.
+                    removal.entry().equals(store.entry()) && was.hasSameMappingAs(now) && was.hasSamePermissionsAs(now);
+            // MADV_FREE cleans a PTE on purpose, which the exemption LAZY_FREE allows. It clears the access flag too,
+            // before or after. So it is recognised either by the cleared access flag, or by the thread's system call.
             boolean isMadvFree = inPlace && (!now.young() || revokingWrites.contains(store.thread()));
             if (was.isPteDirty()) {
                 checks.countReached(MmuRule.DIRTY_STATE_IS_KEPT);
@@ -105,8 +113,8 @@ final class Rewrites {
             if (now.isPteDirty()) {
                 pendingBreaches.remove(now.frame());
             } else if (was.isPteDirty() && !(isMadvFree && checks.exempts(Exemption.LAZY_FREE))) {
-                Breach breach =
-                        new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, /* shortfall= */ null, /* flush= */ null, store);
+                Breach breach = new Breach(
+                        MmuRule.DIRTY_STATE_IS_KEPT, removal, /* shortfall= */ null, /* flush= */ null, store);
                 pendingBreaches.put(now.frame(), breach);
             }
         }

@@ -27,8 +27,8 @@ final class StaleTranslation {
     final Descriptor held;
 
     /**
-     * The first moment since the store at which no thread could run, or null if there has been none. A kernel thread
-     * must have flushed by then, since it has gone to sleep.
+     * The first moment since the store at which no thread could run, or null if there has been none. If the store came
+     * from a kernel thread, that thread was asleep at this moment, so its flush was due by then.
      */
     MmuEvent.@Nullable Idle idle;
 
@@ -36,9 +36,9 @@ final class StaleTranslation {
     boolean restored;
 
     /**
-     * Set if a thread has cleared a contiguous block and made it valid again without a flush in between. It is then the
-     * latest store to this entry, and otherwise null. Once it is set, only a flush ends the stale translation, even if
-     * an equivalent descriptor is written.
+     * Normally null. Suppose that a thread clears a contiguous block, and sets it again with other permissions before
+     * it flushes. From then on, this field holds the latest store to the entry. Such a translation stays stale until it
+     * is flushed, even if an equivalent descriptor is written.
      */
     @Nullable
     Stored setAgain;
@@ -98,8 +98,8 @@ final class StaleTranslation {
         if (!tlbi.covers(entry)) {
             return Shortfall.OTHER_ADDRESS;
         }
-        // A TLBI may carry a hint: the size in pages of the leaves to flush. For a leaf that must be the entry's own
-        // size. For a table it must be smaller, as the leaves below the table are. ANY means no hint.
+        // A TLBI may carry a hint: the size in pages of the leaves to flush. ANY means no hint. If the stale entry is a
+        // leaf, the hint must equal its size. If it points to a table, the hint must be smaller than its size.
         boolean rightLevel = held.table() ? tlbi.hint() < entry.pages() : tlbi.hint() == entry.pages();
         if (tlbi.hint() != Invalidated.ANY && !rightLevel) {
             return Shortfall.OTHER_LEVEL;
@@ -128,8 +128,9 @@ final class StaleTranslation {
     }
 
     /**
-     * Whether a TLB could hold this translation and a conflicting translation from the newly installed entry. If the
-     * two cover ranges of different sizes, they conflict where they overlap, unless the larger one points to a table.
+     * Whether this translation conflicts with the descriptor that is now installed at {@code entry}. For the same
+     * range, they conflict if they map different memory. For ranges of different sizes, they conflict if the ranges
+     * overlap, unless the larger one merely points to a table.
      */
     boolean conflictsWith(Entry entry, Descriptor installed) {
         Entry staleEntry = store.entry();
@@ -142,7 +143,7 @@ final class StaleTranslation {
         long oldReach = staleEntry.reach(held); // in pages; a contiguous PTE reaches its whole block
         long newReach = entry.reach(installed);
         // Each range is a power of two, aligned to its size. So they overlap exactly if both addresses lie in the same
-        // range of the larger size, that is, if their XOR is below that size.
+        // range of the larger size. With 16 pages, 33 and 47 do: they differ only in the low 4 bits, so 33 ^ 47 < 16.
         boolean overlap = (staleEntry.page() ^ entry.page()) < Math.max(oldReach, newReach);
         Descriptor larger = oldReach > newReach ? held : installed;
         return oldReach != newReach && overlap && !larger.table();
@@ -158,8 +159,8 @@ final class StaleTranslation {
     }
 
     /**
-     * Whether a system call such as munmap revokes an access that this translation allows. Only a cleared PTE counts,
-     * and no entry of an upper level: the kernel skips an empty upper entry without taking its lock.
+     * Whether a system call such as munmap revokes an access that this translation allows. Only a cleared PTE counts.
+     * Entries of upper levels are left out, because the kernel skips an empty one without taking its lock.
      */
     boolean isRevokedBy(MmuEvent.Revoking call) {
         Entry entry = store.entry();
@@ -173,20 +174,22 @@ final class StaleTranslation {
 
     /** Whether user space can make an access through this translation that the call forbids. */
     boolean allowsRevokedAccess(MmuEvent.Revoking call) {
-        // The call forbids either all accesses (reads) or only writes. A dirty descriptor permits writes.
+        // The call always forbids writes, and forbids reads too if reads() is set. Only a dirty descriptor lets a
+        // write through.
         return held.user() && (call.reads() || held.dirty());
     }
 
     /**
-     * Whether {@link Exemption#DEFERRED_FLUSH} applies: another thread fills the cleared PTE before the flush, and no
-     * write through this translation can be lost.
+     * Whether a store may make the PTE valid again before this translation is flushed. Linux does that on purpose
+     * ({@link Exemption#DEFERRED_FLUSH}) if another thread has cleared the PTE, and no write can be lost.
      */
     boolean allowsDeferredFlush(Stored fill, Descriptor installed) {
+        // A write is lost if it still goes to the old frame, while the page's contents have moved to another frame.
         boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), installed);
         return store.thread() != fill.thread() && store.now() == null && !losesWrites;
     }
 
-    /** Whether the old and the new descriptor map the same memory, with different mapping sizes. */
+    /** Whether the old and the new descriptor lead to the same memory, so that at most the mapping size differs. */
     boolean differsOnlyInSize(Entry entry, Descriptor installed) {
         // A huge mapping has replaced a table, or the reverse. The leaves below the table are not compared.
         if (held.table() != installed.table()) {
@@ -198,10 +201,10 @@ final class StaleTranslation {
         return !held.table() && oldDistance == newDistance;
     }
 
-    /** Whether this translation reaches one of the frames, although the page table no longer does. */
+    /** Whether this translation reaches one of {@code count} frames from {@code first}, but the page table does not. */
     boolean stillReaches(long first, long count) {
-        // The latest known value of the page table entry; null if the entry is invalid.
-        Descriptor now = (setAgain == null ? store : setAgain).now();
+        Stored latestStore = setAgain == null ? store : setAgain;
+        Descriptor now = latestStore.now(); // null if the page table entry is invalid
         long frames = held.table() ? 1 : store.entry().pages(); // a table descriptor reaches the one frame of its table
         return held.frame() < first + count
                 && first < held.frame() + frames

@@ -16,21 +16,24 @@ import java.util.function.ToLongFunction;
  * that a TLB may still hold. It is <em>retired</em>, that is, removed from here, once it is flushed or reported.
  *
  * <p>Exit and fork make one stale translation for every PTE, so scanning the whole list for every event would take
- * quadratic time. Two indexes, and a set of the events already applied, avoid most scans.
+ * quadratic time. To avoid most scans, the translations are indexed by address and by frame, and repeated events are
+ * skipped.
  */
 final class StaleTranslations {
     /** Up to this many translations, a scan is cheaper than an index. */
     private static final int SCAN_LIMIT = 16;
-    /** The index by frame has one key for so many consecutive frames. */
+    /** The index by frame puts this many consecutive frames under one key. */
     private static final int FRAMES_PER_KEY = 16;
 
     private final List<StaleTranslation> translations = new ArrayList<>();
+    /** The index by address. Its key is the contpte block, since the PTEs of a block may share one TLB entry. */
     private final Index byBlock = new Index(stale -> blockNumber(stale.store.entry()));
+
     private final Index byFrame = new Index(stale -> stale.held.frame() / FRAMES_PER_KEY);
 
     /**
-     * The events that {@link #retire} has applied since the last change. Applying one of them again would change
-     * nothing, so its scan is skipped.
+     * The events that {@link #retire} has applied since a translation was last added, invalidated or marked idle.
+     * Applying an equal event again, such as a second barrier of the same CPU, would change nothing.
      */
     private final Set<MmuEvent> appliedEvents = new HashSet<>();
 
@@ -39,37 +42,49 @@ final class StaleTranslations {
         appliedEvents.clear();
     }
 
+    /** Applies a {@code TLBI}. The list is never empty here, because {@link Tlb} drops an instance once it is empty. */
     void invalidate(Invalidated tlbi) {
         boolean isForThisSpace = tlbi.asid() == Invalidated.ANY
                 || tlbi.asid() == translations.get(0).store.entry().asid();
-        // A TLBI for another address space flushes nothing here. But a translation that has seen no TLBI yet still
-        // records it, so that a report can point to the wrong ASID. These translations are the newest, at the end of
-        // the list, so the loop runs backwards and stops at the first older one.
-        for (int i = translations.size() - 1;
-                i >= 0 && (isForThisSpace || !translations.get(i).sawTlbi());
-                i--) {
-            translations.get(i).invalidate(tlbi);
+        for (int i = translations.size() - 1; i >= 0; i--) {
+            StaleTranslation stale = translations.get(i);
+            // A TLBI for another address space flushes nothing here. A translation records it only as its first TLBI,
+            // so that a report can point to the wrong ASID. The loop runs from newest to oldest: once a translation
+            // has seen a TLBI, so have all the remaining ones.
+            if (!isForThisSpace && stale.sawTlbi()) {
+                break;
+            }
+            stale.invalidate(tlbi);
         }
         if (isForThisSpace) {
             appliedEvents.clear();
         }
     }
 
-    /** Records the idle moment in each translation that has not seen one yet. */
+    /** Records a moment at which no thread could run. Each translation keeps only the first such moment. */
     void idle(MmuEvent.Idle idle) {
-        // Only the newest translations have no idle moment yet, so stop at the first that has one.
+        // From newest to oldest: once a translation has such a moment, so have all the remaining ones.
         for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
             translations.get(i).idle = idle;
             appliedEvents.clear();
         }
     }
 
-    /** Removes the translations that an event retires, and returns whether none is left. */
+    /**
+     * Applies an event to the translations, removes those that it retires, and returns whether none is left.
+     *
+     * @param isRetired applies the event to one translation, and returns whether to remove that translation
+     */
     boolean retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
-        // A short list is always scanned, and a long list only for an event that is not in appliedEvents yet.
-        boolean needsScan = translations.size() <= SCAN_LIMIT || appliedEvents.add(event);
-        // A restored translation is harmless, because the page table has an equivalent entry again.
-        if (needsScan && translations.removeIf(stale -> stale.restored || isRetired.test(stale))) {
+        if (translations.size() > SCAN_LIMIT) {
+            boolean isNewEvent = appliedEvents.add(event);
+            if (!isNewEvent) {
+                return false;
+            }
+        }
+        // A restored translation is removed too. It is harmless, because the page table has an equivalent entry again.
+        boolean hasRemoved = translations.removeIf(stale -> stale.restored || isRetired.test(stale));
+        if (hasRemoved) {
             byBlock.clear();
             byFrame.clear();
         }
@@ -84,12 +99,15 @@ final class StaleTranslations {
 
     /** A superset of the translations that may share a TLB entry with this page table entry. */
     List<StaleTranslation> near(Entry entry) {
-        return translations.size() <= SCAN_LIMIT || entry.pages() > 1
-                ? translations
-                : byBlock.find(translations, blockNumber(entry), blockNumber(entry));
+        boolean isUpperLevel = entry.pages() > 1;
+        if (translations.size() <= SCAN_LIMIT || isUpperLevel) {
+            return translations;
+        }
+        long block = blockNumber(entry);
+        return byBlock.find(translations, /* first= */ block, /* last= */ block);
     }
 
-    /** A superset of the translations that reach one of these frames. */
+    /** A superset of the translations that lead to one of {@code frames} frames, starting at {@code frame}. */
     List<StaleTranslation> reaching(long frame, long frames) {
         return translations.size() <= SCAN_LIMIT
                 ? translations
@@ -109,6 +127,7 @@ final class StaleTranslations {
         private final ToLongFunction<StaleTranslation> key;
         private final Map<Long, List<StaleTranslation>> ptes = new HashMap<>();
         private final List<StaleTranslation> upperLevelEntries = new ArrayList<>();
+        /** How many translations, from the start of the list, are in the index already. */
         private int indexedCount;
 
         Index(ToLongFunction<StaleTranslation> key) {

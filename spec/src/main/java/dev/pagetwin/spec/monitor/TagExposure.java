@@ -21,18 +21,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>a frame gets new tags, and is exposed without a barrier in between.
  * </ul>
  *
- * <p>The events show only that a frame was filled, and not whether it was newly allocated or was already in use. To
- * avoid false reports, only events of one thread are compared, and only until that thread returns to user space.
+ * <p>The input is a trace of {@link MmuEvent}s. {@link Filled} says that a frame was zeroed or copied to,
+ * {@link TagsFilled} that its tags were written, and {@link Stored} that a page table entry was written. The trace does
+ * not say whether a filled frame was newly allocated or already in use. To avoid false reports, this class compares
+ * only the events of one thread, and forgets them when that thread returns to user space.
  */
 final class TagExposure {
     private final MmuChecks checks;
 
-    /**
-     * For each frame, the event that filled it with data; {@link #newTags} has the same for tags. Data and tags may
-     * come in either order: hugetlb copies all tags of a folio before most of its data.
-     */
+    /** For each frame that got new data, the event that wrote it. Kept until the frame gets tags or is exposed. */
     private final Map<Long, Filled> newData = new HashMap<>();
 
+    /**
+     * For each frame that has new tags and is not exposed yet, the event that wrote the tags. The tags may come before
+     * the data: hugetlb copies all tags of a folio before most of its data.
+     */
     private final Map<Long, TagsFilled> newTags = new HashMap<>();
 
     /** For each frame, the store that gave access to its tags. */
@@ -42,7 +45,7 @@ final class TagExposure {
     private final Map<Long, Set<Long>> framesByThread = new HashMap<>();
 
     /** The frames whose tags were written since the last barrier. */
-    private Set<Long> unordered = new HashSet<>();
+    private Set<Long> awaitingBarrier = new HashSet<>();
 
     TagExposure(MmuChecks checks) {
         this.checks = checks;
@@ -57,16 +60,21 @@ final class TagExposure {
             exposed.remove(fill.frame());
         } else if (event instanceof TagsFilled tags) {
             fillTags(tags);
-        } else if (event instanceof MmuEvent.Ordered || event instanceof MmuEvent.Barrier dsb && !dsb.local()) {
-            unordered = new HashSet<>();
+        } else if (isBarrierForAllCpus(event)) {
+            awaitingBarrier = new HashSet<>();
         } else if (event instanceof Returned returned) {
             forgetThread(returned.thread());
         }
     }
 
+    /** Whether the event is a {@code DMB}, a store-release, or a {@code DSB} that is not limited to its own CPU. */
+    private static boolean isBarrierForAllCpus(MmuEvent event) {
+        return event instanceof MmuEvent.Ordered || (event instanceof MmuEvent.Barrier dsb && !dsb.local());
+    }
+
     private void fillTags(TagsFilled tags) {
         newTags.put(tags.frame(), tags);
-        unordered.add(tags.frame());
+        awaitingBarrier.add(tags.frame());
         rememberFrame(tags.thread(), tags.frame());
         newData.remove(tags.frame());
         // If this thread has already exposed the frame, then it initialises the tags too late.
@@ -97,14 +105,17 @@ final class TagExposure {
         framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
     }
 
-    /** Whether the PTE maps the zero page (special and read-only), whose tags may be cleared again while mapped. */
+    /**
+     * Whether the PTE maps the zero page (special and read-only), and the run accepts that this page's tags are cleared
+     * while it is mapped. KVM does that when a guest first reads the page.
+     */
     private boolean isExemptZeroPage(@Nullable Descriptor pte) {
         return pte != null && pte.special() && !pte.writable() && checks.exempts(Exemption.ZERO_PAGE);
     }
 
     private void store(Stored store) {
-        Descriptor was = store.was();
-        Descriptor now = store.now();
+        Descriptor was = store.was(); // the old entry, or null if it was invalid
+        Descriptor now = store.now(); // the new entry, or null if it is invalid
         boolean wasExposing = was != null && was.exposesTags();
         boolean isExposing = now != null && now.exposesTags();
         // A store that changes neither the frame nor the access to its tags, such as write protection, is irrelevant.
@@ -123,7 +134,7 @@ final class TagExposure {
         }
     }
 
-    /** Returns a violation by the store and the event that wrote the frame. No TLB flush is involved. */
+    /** Returns a violation, with the store that exposed the frame and the event that wrote its data or tags. */
     private static Breach breach(MmuRule rule, Stored store, @Nullable MmuEvent write) {
         return new Breach(rule, store, /* shortfall= */ null, /* flush= */ null, write);
     }
@@ -134,13 +145,13 @@ final class TagExposure {
         TagsFilled tags = newTags.remove(frame);
         boolean hasNewData = fill != null && fill.thread() == store.thread();
         boolean hasNewTags = tags != null && tags.thread() == store.thread();
-        checks.countReached(MmuRule.TAGS_BEFORE_MAPPING);
+        checks.countReached(MmuRule.TAGS_BEFORE_MAPPING); // for coverage: the rule applies here
         if (hasNewData && !hasNewTags) {
             checks.add(breach(MmuRule.TAGS_BEFORE_MAPPING, store, fill));
         }
         if (hasNewTags) {
             checks.countReached(MmuRule.BARRIER_AFTER_TAGS);
-            if (unordered.contains(frame)) {
+            if (awaitingBarrier.contains(frame)) {
                 checks.add(breach(MmuRule.BARRIER_AFTER_TAGS, store, tags));
             }
         }

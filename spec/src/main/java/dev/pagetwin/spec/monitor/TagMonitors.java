@@ -7,19 +7,24 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The monitors for memory tags: tags are written before they are declared valid, and only to their own storage. Each
- * has a name, its rule as a sentence, a {@link Rationale}, the way in which real kernels are checked for it, and the
- * code that checks the events of one step.
+ * Checks the order in which a step writes memory tags: tags are written before they are declared valid, and only to
+ * memory that is reserved for them.
  *
- * <p>With dynamic tag storage, a <em>block</em> of memory holds either the tags of other pages or ordinary data. It is
- * reserved when it changes to tags, and released when it changes back.
+ * <p>Each check is a {@link Monitor}: a rule about the list of {@code events} that one step has recorded. Its arguments
+ * are a name, the rule as a sentence, the rule's source and the harm of a violation, the way in which real kernels are
+ * checked for it, and the code. The code calls {@code checks.expect(holds, location...)} wherever the rule applies.
+ *
+ * <p>Three of the rules are about dynamic tag storage, in which a <em>block</em> of memory holds either the tags of
+ * other pages or ordinary data. A block is <em>reserved</em> when it changes to tags, and <em>released</em> when it
+ * changes back.
  */
 final class TagMonitors {
     /**
-     * Code that sees {@code PG_mte_tagged} reads the tags without a lock, so the tags must be written first. A page's
-     * tags count as unwritten from its allocation until all of them are written. At the start of a step, they count as
-     * written if the page has {@code PG_mte_lock} or {@code PG_mte_tagged}. So the monitor keeps no state between
-     * steps.
+     * Code that sees {@code PG_mte_tagged} reads the tags without a lock, so the tags must be written first.
+     *
+     * <p>A page's tags count as unwritten from its allocation until all of them are written. The monitor does not see
+     * earlier steps. So at the start of a step, it assumes that a page's tags are written if the page has
+     * {@code PG_mte_lock} or {@code PG_mte_tagged}.
      */
     static final Monitor FLAG_AFTER_TAGS = new Monitor(
             "FlagAfterTags",
@@ -43,9 +48,9 @@ final class TagMonitors {
             });
 
     /**
-     * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. A
-     * line stays dirty from a write until the cache is cleaned, which may happen in a later step. At boot, the data
-     * lines of every block are dirty.
+     * The CPU caches a block's data and its tags in separate cache lines, which are not coherent. If a dirty line of
+     * the old use is written back late, it corrupts the block's new content. A line stays dirty from a write until the
+     * cache is cleaned, which may happen in a later step. At boot, the data lines of every block are dirty.
      */
     static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
             "CachesAreCleanAtChangeOfUse",
@@ -76,8 +81,8 @@ final class TagMonitors {
             KernelCheck.NEEDS_TAG_STORAGE,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
-                    // Only a machine with regions has dynamic tag storage. Its correct writes are checked too, so that
-                    // coverage counts them.
+                    // A write without storage is always a violation. Ordinary writes are checked too, so that the
+                    // coverage report counts them, but only if tag storage is dynamic, that is, if it has regions.
                     if (event instanceof HardwareEvent.TagsWritten written
                             && !before.bounds().regions().isEmpty()) {
                         checks.expect(

@@ -15,22 +15,21 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks the {@link MmuRule}s about TLB flushes on the recorded events of a kernel run, one at a time. It assumes the
- * worst: TLBs and walk caches hold every valid entry, whether or not an access has loaded it.
+ * Checks that a kernel flushes its TLBs in time, given a trace of its page table stores, flushes and barriers. The
+ * check assumes the worst: TLBs and walk caches hold every valid entry, whether or not an access has loaded it.
  *
  * <ol>
  *   <li>A store that replaces a valid entry leaves a {@link StaleTranslation}: the old value, which a TLB may hold.
- *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) retires that translation.
+ *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) <em>retires</em> that translation: it is forgotten.
  *   <li>Until then, it is a violation to install a conflicting entry, to reuse the frame, or to return to user space.
  * </ol>
  *
- * <p>A {@link Descriptor} is a valid page table entry, an ASID identifies an address space, and a {@link Breach} is a
- * violation of a rule. An {@link Exemption} is a departure from a rule that the checks can be told to accept. A stale
- * translation is {@code restored} once the page table has an equivalent value again, which makes it harmless. A
- * <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which share one TLB entry.
+ * <p>A {@link Descriptor} is the value of a valid entry, and a {@link Breach} is a violation of an {@link MmuRule}. An
+ * {@link Exemption} is a case in which Linux breaks a rule on purpose, and {@code checks.exempts} says whether this run
+ * accepts it. A stale translation is {@code restored}, and harmless, once the page table has an equivalent value again.
+ * A <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which share one TLB entry.
  */
 final class Tlb {
-
     private final MmuChecks checks;
     /** The CPU's level of FEAT_BBM, which says what may change without break-before-make. */
     private final int bbmLevel;
@@ -44,7 +43,7 @@ final class Tlb {
     /** The threads that have ever returned to user space. All others are taken for kernel threads. */
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** Suspected violations: they are harmless if their address space is being torn down, which only later shows. */
+    /** Violations that are held back. They do no harm if their address space turns out to be exiting. */
     private final SuspectedBreaches suspects;
 
     private final DirtyBitChecks dirtyBits;
@@ -65,7 +64,7 @@ final class Tlb {
             applyStore(store);
         } else if (event instanceof Invalidated tlbi) { // a TLBI instruction
             staleByAsid.values().forEach(space -> space.invalidate(tlbi));
-            // Report the suspected violations at the flushed address: a teardown would not flush by address.
+            // An exiting process does not flush by address. So the violations held back for this address are real.
             suspects.confirm(
                     tlbi.asid(), breach -> tlbi.flushesByAddress(breach.store().entry()));
         } else if (event instanceof Barrier dsb) { // a DSB, which may complete a flush
@@ -83,7 +82,7 @@ final class Tlb {
             leaveKernel(returned);
         } else if (event instanceof MmuEvent.Idle idle) { // no thread can run
             staleByAsid.values().forEach(space -> space.idle(idle));
-        } else if (event instanceof MmuEvent.Ended ended) { // an address space ends
+        } else if (event instanceof MmuEvent.Ended ended) { // the address space was exiting, and is now gone
             suspects.settle(ended.asid());
         }
     }
@@ -108,12 +107,12 @@ final class Tlb {
                     noteNewEntry(stale, newStore, now);
                 }
             }
-            // countReached only counts, for coverage, that a rule applied. noteNewEntry reports this rule's violations.
+            // For coverage, count that this rule applied. Any violation was reported by noteNewEntry.
             if (was == null && now.contiguous()) {
                 checks.countReached(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
             }
-            // expect counts in the same way, and also reports the violation unless it is null.
-            checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, newStore, now));
+            Breach conflict = findConflict(near, newStore, now); // null if the rule is obeyed
+            checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict);
         }
     }
 
@@ -135,8 +134,8 @@ final class Tlb {
     private void noteNewEntry(StaleTranslation stale, Stored newStore, Descriptor now) {
         // Whether the thread has cleared a contiguous block, and now sets it again without a flush in between.
         boolean skipsBlockFlush = stale.isSetAgainBy(newStore.thread(), now);
-        // The exemption accepts that. The old translation then stays stale until the flush, whatever is stored later.
-        // From then on, stale.setAgain holds the latest store to the entry.
+        // LATE_BLOCK_FLUSH accepts that, provided that the flush follows later. The translation must then stay stale
+        // until the flush, whatever is stored meanwhile. A non-null setAgain marks this case.
         boolean wasExemptedBefore = stale.setAgain != null;
         if ((skipsBlockFlush && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || wasExemptedBefore) {
             stale.setAgain = newStore;
@@ -148,7 +147,7 @@ final class Tlb {
         stale.restored = isHarmlessInTlb(stale.held, now);
     }
 
-    /** Whether it does no harm if a TLB holds one descriptor while the page table has the other. */
+    /** Whether it is harmless for a TLB to keep {@code held} while the page table has {@code now} (null: invalid). */
     private boolean isHarmlessInTlb(Descriptor held, @Nullable Descriptor now) {
         if (now == null) {
             return false;
@@ -200,7 +199,7 @@ final class Tlb {
 
     /** Reports and retires the stale translations whose flush was due before this return to user space. */
     private void leaveKernel(Returned returned) {
-        // The address space runs again, so it was not being torn down: report all its suspected violations.
+        // The process runs again, so it was not exiting: report all violations that were held back for it.
         suspects.confirm(returned.asid(), unused -> true);
         userThreads.add(returned.thread());
         if (threadsOwingFlush.remove(returned.thread())) {
@@ -216,11 +215,11 @@ final class Tlb {
     }
 
     /**
-     * Returns the event by which the translation had to be flushed, or null if there is still time.
+     * Returns the event by which the translation should have been flushed, or null if there is still time.
      *
-     * <p>A user thread must flush before it returns to user space. A kernel thread never returns, and must flush before
-     * it sleeps. It was surely asleep at {@code stale.idle}: the first moment since its store at which no thread could
-     * run, or null if none has come yet. That deadline is checked when a thread of the address space returns.
+     * <p>A user thread must flush before it returns to user space. A kernel thread must flush before it sleeps. Its
+     * deadline is {@code stale.idle}: the first moment after its store at which no thread could run (null if none yet).
+     * A kernel thread never returns, so its deadline is checked when any thread of the address space returns.
      */
     private @Nullable MmuEvent missedDeadline(StaleTranslation stale, Returned returned) {
         if (stale.store.thread() == returned.thread()) {
@@ -231,8 +230,8 @@ final class Tlb {
     }
 
     /**
-     * Applies an event to the stale translations, and forgets those that it ends. {@code update} is no pure test: it
-     * may change a translation or report it, and returns whether to forget it. Address spaces with none left go too.
+     * Passes each stale translation to {@code update}, which may change or report it, and returns true to retire it.
+     * An address space that has no stale translation left is removed from the map.
      */
     private void updateAndRetire(MmuEvent event, Predicate<StaleTranslation> update) {
         if (!staleByAsid.isEmpty()) {
@@ -240,7 +239,7 @@ final class Tlb {
         }
     }
 
-    /** Settles the suspected violations, after the last event. */
+    /** Call after the last event. Treats every address space as having exited, and so decides the held-back cases. */
     void end() {
         suspects.settleAll();
     }

@@ -12,27 +12,38 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The monitors for TLB maintenance in the model. Each looks at the hardware events of one step: the PTEs that it has
- * written, and the ranges that it has flushed. The monitors for stale TLB entries get their violations from
- * {@link ModelTlbs}. They report one check for each PTE concerned, so that coverage shows how often the rule applied.
+ * Checks that a step of the model flushes the TLB where it must. Each check is a {@link Monitor}: a rule about the
+ * {@code events} of one step, here the PTEs that the step has written and the ranges that it has flushed.
+ *
+ * <p>For the rules about stale TLB entries, {@link ModelTlbs} finds the violations ({@link Breach}). The monitor then
+ * calls {@code checks.expect(holds, address)} for every PTE to which the rule applies, and not just for the violations,
+ * so that the coverage report shows how often the rule was tested. A <em>contpte block</em> is an aligned group of
+ * {@code contPtes} PTEs that a TLB may hold as one entry.
  */
 final class TlbMonitors {
+    /** Before a PTE maps another page, or a mapping of another size, the old PTE is cleared and flushed. */
     static final Monitor BREAK_BEFORE_MAKE = forNewPtes(MmuRule.BREAK_BEFORE_MAKE, unused -> true);
+
+    /** A contpte block that was cleared is flushed before it is set with other permissions. */
     static final Monitor BLOCK_FLUSHED_BEFORE_SET =
             forNewPtes(MmuRule.BLOCK_FLUSHED_BEFORE_SET, Translation::contiguous);
 
+    /** A writable PTE that software has made dirty lets hardware write without a fault. */
     static final Monitor DIRTY_FOR_HARDWARE =
             new Monitor(MmuRule.DIRTY_FOR_HARDWARE, TlbMonitors::checkDirtyForHardware);
 
-    /** If the step leaves a flush to its caller, as batched unmapping does, that flush counts as part of the step. */
+    /**
+     * Every changed PTE is flushed by the end of the step. In batched unmapping, the kernel leaves the flush to its
+     * caller; the model counts that flush as part of the step.
+     */
     static final Monitor NO_STALE_TRANSLATION =
             new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);
 
     /**
-     * An access that hits the TLB does not set the access flag, so a PTE that was made old (its access flag was
-     * cleared) must be flushed. On arm64, {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE} all do so,
-     * and the model has no other aging. The PTEs of a contpte block share the flag, so a flush of any of them is
-     * enough.
+     * To <em>age</em> a PTE is to clear its access flag, which makes it <em>old</em>. An access that hits the TLB does
+     * not set the flag again, so an aged PTE must be flushed. The model ages PTEs only in {@code folio_referenced},
+     * {@code MADV_COLD} and {@code MADV_FREE}, and on arm64 all three flush. The PTEs of a contpte block share the
+     * flag, so a flush of any of them is enough.
      */
     static final Monitor AGED_PTE_IS_FLUSHED = new Monitor(
             "AgedPteIsFlushed",
@@ -106,6 +117,7 @@ final class TlbMonitors {
     /** Whether one of the violations says that this write came before the old entry was flushed. */
     private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
         for (Breach breach : breaches) {
+            // other() is the event that came too early, in the form that ModelTlbs gives to the model's writes.
             if (Objects.equals(ModelTlbs.stored(written, contPtes), breach.other())) {
                 return true;
             }

@@ -18,11 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One atomic step of the kernel or of a program. Each operation is a record with two methods: {@link #guard} says
- * whether the step can be taken in a state, and {@link #step} gives its result and the next state. Every choice that
- * the kernel makes, such as which frame it allocates, is a component of the record. So a step is deterministic, in both
- * specification and implementation.
+ * whether the step can be taken in a state ({@link Machine}), and {@link #step} gives its result and the next state.
+ * Every choice that the kernel makes, such as which frame it allocates, is a component of the record. So a step is
+ * deterministic, in both specification and implementation.
  *
- * <p>Searches try the operations in the order of the {@code permits} clause.
+ * <p>The order of the {@code permits} clause matters: an exhaustive search tries the operations in that order.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "1.0")
 public sealed interface Op
@@ -154,14 +154,18 @@ public sealed interface Op
                 Raced,
                 Bulk {
 
-    /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
+    /**
+     * Returns the first precondition that fails, or null if the step can be taken. The operation's addresses, frames
+     * and other arguments must exist in a machine of this size.
+     */
     @Nullable
     Rejection guard(Machine m);
 
     /**
      * The result and next state. Call only if {@link #guard} returns null.
      *
-     * @throws IllegalStateException if the guard rejects the step, and a PTE, page or call that it needs is missing
+     * @throws IllegalStateException if called although the guard rejects the step, and a PTE, page or call that the
+     *     step needs is missing
      */
     Outcome step(Machine m);
 
@@ -172,10 +176,10 @@ public sealed interface Op
     }
 
     /**
-     * The allocations inside a step that fail, as with {@code /proc/PID/fail-nth}. If the step makes fewer than
-     * {@code nth} allocations, none fails.
+     * An argument of an operation that injects allocation failures into the step, like {@code /proc/PID/fail-nth}. If
+     * the step makes fewer than {@code nth} allocations, none fails.
      *
-     * @param nth the first allocation that fails, from 1; or 0 if none does
+     * @param nth the number of the first allocation that fails, counted from 1; or 0 if none fails
      * @param lasting whether all later allocations of the step fail too
      */
     record Alloc(int nth, boolean lasting) {
@@ -207,7 +211,7 @@ public sealed interface Op
             return injects() && nth <= allocations;
         }
 
-        /** The value in files: {@code ok}, {@code fails}, {@code fails-at-2} or {@code fails-from-2}. */
+        /** The text in counterexample files: {@code ok}, {@code fails}, {@code fails-at-2} or {@code fails-from-2}. */
         @Override
         public String toString() {
             if (!injects()) {

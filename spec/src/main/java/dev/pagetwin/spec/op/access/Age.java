@@ -19,7 +19,8 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps that set and clear the access flag, by the rules of {@link AccessFlags}.
+ * The steps that set and clear the access flag of PTEs. A PTE is <em>young</em> while the flag is set, and <em>old</em>
+ * while it is clear.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -27,7 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Age {
     private Age() {}
 
-    /** A CPU reads a page and hardware sets the access flag. Not tracked for the zero page. Locks: none. */
+    /**
+     * A CPU reads a page, and hardware sets the access flag. The model does not track that flag for the zero page.
+     * Locks: none.
+     */
     @Operation(kernel = HARDWARE, by = PROGRAM, text = "{mm} reads {va}, setting the access flag")
     public record Touch(MmId mm, Va va) implements Op {
         @Override
@@ -37,7 +41,8 @@ public final class Age {
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(m.mm(mm).present(va) == null ? m : AccessFlags.markYoung(m, mm, va));
+            boolean mapsZeroPage = m.mm(mm).present(va) == null;
+            return Outcome.ok(mapsZeroPage ? m : AccessFlags.markYoung(m, mm, va));
         }
     }
 
@@ -49,11 +54,12 @@ public final class Age {
     public record Reference(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
+            // Nothing is unmapped here, but the precondition is the same: a present PTE whose page table is unlocked.
             Rejection rejection = Guards.canUnmapPte(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
-            // Every PTE of the folio must be unlocked and outside mlocked VMAs. The first rejection is kept.
+            // The same goes for every PTE of the folio, and none may be mlocked. The first rejection is kept.
             for (Va other :
                     AccessFlags.ptesOfFolio(m, mm, m.mm(mm).presentAt(va).page())) {
                 if (rejection == null) {
@@ -74,11 +80,12 @@ public final class Age {
     }
 
     /**
-     * {@code MADV_COLD} on a whole large folio ({@code clear_young_dirty_ptes}, young only). Dirty bits survive, even
-     * with a racing write. A folio that other processes map is skipped. Locks: {@code mmap_lock} (read); page table
-     * lock.
+     * {@code MADV_COLD} clears the access flags of a whole large folio ({@code clear_young_dirty_ptes}). It keeps the
+     * dirty bits, even one that a racing write sets. A folio that other processes map is skipped. Locks:
+     * {@code mmap_lock} (read); page table lock.
      *
-     * @param races whether a store of the same data races with clearing the flag
+     * @param races whether another CPU stores to the page while the flags are cleared. The store does not change the
+     *     data
      */
     @Operation(
             kernel = "madvise_cold_or_pageout_pte_range",
@@ -87,6 +94,7 @@ public final class Age {
     public record Cold(MmId mm, Va va, boolean races) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
+            // madvise has the preconditions of a fault: a private VMA, and no other call in progress.
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
                 rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
@@ -97,8 +105,9 @@ public final class Age {
             if (m.mm(mm).pmdMapped(va)) {
                 return PMD_MAPPED;
             }
-            // The list is empty unless a whole large folio is mapped from va on.
-            if (PteBatch.wholeFolio(m, mm, va, /* write= */ false).isEmpty()) {
+            boolean startsWholeLargeFolio =
+                    !PteBatch.wholeFolio(m, mm, va, /* write= */ false).isEmpty();
+            if (!startsWholeLargeFolio) {
                 return NOT_LARGE;
             }
             return races ? Guards.canAccess(m, mm, va, /* write= */ true) : null;
@@ -109,6 +118,7 @@ public final class Age {
             Pfn page = m.mm(mm).presentAt(va).page();
             // The racing store writes the data that the page already has, so it only sets the PTE's flags.
             Machine out = races ? new Store(mm, va, m.page(page).data()).step(m).machine() : m;
+            // This process has one PTE for each page of the folio, so a higher count means other mappings.
             boolean isMappedOnlyHere = Folios.mappings(m, page) == m.folio(page).pages();
             return Outcome.ok(isMappedOnlyHere ? AccessFlags.markFolioOld(out, mm, page) : out);
         }

@@ -21,14 +21,15 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An anonymous fault: maps a zeroed, exclusive page, with zero tags in a tagged VMA. Locks: {@code mmap_lock} (read),
- * and the page table lock.
+ * A fault on an empty PTE of an anonymous VMA maps a new, zeroed, exclusive page. If the VMA has memory tags, the
+ * page's tags are zeroed too. Locks: {@code mmap_lock} (read), and the page table lock.
  *
  * @param write whether the access is a write; a read maps the page read-only
  * @param page the frame to use, or null if none can be allocated
  */
 @Operation(kernel = "do_anonymous_page", text = "{mm} faults in {page} at {va}")
 public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implements Op {
+    /** Returns null if the fault can happen in state {@code m}, and otherwise the reason why it cannot. */
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
@@ -42,7 +43,7 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
         if (m.mm(mm).ptes().has(va)) {
             return POPULATED;
         }
-        return Guards.canAllocate(m, page, m.mm(mm).vmas().at(va).mte());
+        return Guards.canAllocate(m, page, /* tagged= */ m.mm(mm).vmas().at(va).mte());
     }
 
     @Override
@@ -53,17 +54,23 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
         return Outcome.ok(mapZeroed(m, mm, va, page, write));
     }
 
-    /** A new page with zero data, and with zero tags in a tagged VMA. */
+    /** Returns the state in which the page is allocated, zeroed and mapped at {@code va}. */
     public static Machine mapZeroed(Machine m, MmId mm, Va va, Pfn page, boolean write) {
         Vma vma = m.mm(mm).vmas().at(va);
         Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte());
         Pte.Present entry = new Pte.Present(page, write ? Prot.RW : Prot.RO, vma.mte(), /* dirty= */ write);
+        // The kernel may be using the RAM for this page's tags (its tag storage) for other data. In that case,
+        // withStorageCheck makes a tagged PTE PROT_NONE, so that the next access faults and reserves that RAM.
         return zeroed(out, page, vma.mte()).withPte(mm, va, TagStorageUse.withStorageCheck(out, entry));
     }
 
-    /** Zeroes a new exclusive page, and its tags if it needs tags and has tag storage. */
+    /**
+     * Returns the state in which the new page is zeroed and exclusive. Its tags are zeroed only if it has tag storage.
+     *
+     * @param mte whether the page's VMA has memory tags
+     */
     public static Machine zeroed(Machine m, Pfn page, boolean mte) {
-        // With the option scrub, as on SPARC, every zeroed page gets zero tags.
+        // scrub is an option of the modelled kernel: as on SPARC, even a page of an untagged VMA gets zero tags.
         boolean zeroTags = (mte || m.bounds().profile().scrub()) && m.hasStorage(page);
         Page zeroed = zeroTags ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
         return m.withPage(page, zeroed.withExclusive(true));

@@ -21,9 +21,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps by which ptrace reads and writes another process's tags ({@code access_remote_tags}). It checks the VMA,
- * not the PTE's permissions, so it can read through {@code PROT_NONE}. Absent pages are faulted in by separate steps. A
- * write also updates the page's {@code ghost}, the content that the process must read from then on.
+ * The steps by which ptrace reads and writes the memory tags of another process ({@code access_remote_tags}). A read
+ * ignores the PTE's permissions, so it works even through {@code PROT_NONE}. The page must be mapped already, since
+ * faulting it in is a separate step. A <em>granule</em> is the part of a page that has one tag.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
@@ -35,7 +35,7 @@ public final class Ptrace {
      * A tracer reads one granule's tag ({@code PTRACE_PEEKMTETAGS}). The zero page and a page without
      * {@code PG_mte_tagged} read as tag 0. Locks: {@code mmap_lock} (read).
      *
-     * @param granule from 0
+     * @param granule the index of the granule in the page, from 0
      */
     @Operation(kernel = "access_remote_tags", by = OBSERVATION, text = "a tracer reads the tag of {va} of {mm}")
     public record Peek(MmId mm, Va va, int granule) implements Op {
@@ -49,7 +49,8 @@ public final class Ptrace {
                 return rejection;
             }
             Pte.Present entry = m.mm(mm).present(va);
-            // A null entry is the zero page here, which needs no tag storage.
+            // The page needs tag storage: RAM that is reserved for its tags. Null here means the zero page, which
+            // needs none.
             return entry == null || m.hasStorage(entry.page()) ? null : NO_STORAGE;
         }
 
@@ -61,10 +62,10 @@ public final class Ptrace {
 
     /**
      * A tracer writes one granule's tag ({@code PTRACE_POKEMTETAGS}), and keeps a reference on the page. The PTE must
-     * be writable, since a read-only page may be shared; otherwise a write fault comes first. Locks: {@code mmap_lock}
-     * (read), until finish.
+     * be writable. A read-only page may be shared, so it needs a write fault first. Locks: {@code mmap_lock} (read),
+     * which is held until the next step has marked the page dirty.
      *
-     * @param granule from 0
+     * @param granule the index of the granule in the page, from 0
      * @param tag 0 to 15
      */
     @Operation(kernel = "access_remote_tags", by = PROGRAM, text = "a tracer tags {va} of {mm}")
@@ -84,6 +85,8 @@ public final class Ptrace {
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
             Page content = m.page(page);
+            // Write the tag to the page, and to the ghost: the model's record of what the process must read from now
+            // on. Poking records that the call is still in progress, until Finish.
             return Outcome.ok(m.withPage(page, content.withTags(content.tags().with(granule, tag)))
                     .withGhost(mm, va, ghost -> ghost.withTags(ghost.tags().with(granule, tag)))
                     .withCall(mm, new Poking(page)));
@@ -91,8 +94,9 @@ public final class Ptrace {
     }
 
     /**
-     * After a ptrace tag write, which bypasses the PTE's dirty bit, dirties and releases the folio. Until then only the
-     * reference prevents reclaim. Locks: folio lock.
+     * The tracer marks the folio dirty, and drops its reference. This is needed because a tag write by ptrace does not
+     * set the PTE's dirty bit. Until this step, only the reference keeps reclaim from dropping the folio. Locks: folio
+     * lock.
      */
     @Operation(kernel = "set_page_dirty_lock", ends = CALL, text = "the tracer of {mm} marks the page dirty")
     public record Finish(MmId mm) implements Op {

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Lists the values that an argument of an operation can take within some bounds. An operation is a record, and an
- * argument is one of its components. The type of the component decides, and for an {@code int} its name.
+ * Lists the values that an argument of an operation can take, so that a search can try them all. An operation is a
+ * record, and an argument is one of its components. The values follow from the component's type, or from its name if it
+ * is an {@code int}. {@link Bounds} gives the size of the model: its numbers of processes, pages and so on.
  */
 final class ArgValues {
     private ArgValues() {}
@@ -25,11 +26,14 @@ final class ArgValues {
             return ids(type, name, bounds);
         }
         if (type == boolean.class) {
-            // Below order 3, an uneven split gives the same folios as an even one.
-            return name.equals("uneven") && bounds.order() < 3 ? List.of(false) : List.of(false, true);
+            // An uneven split halves a folio repeatedly, instead of cutting it into equal pieces. The two kinds of
+            // split differ only for folios of order 3 or more.
+            boolean makesNoDifference = name.equals("uneven") && bounds.order() < 3;
+            return makesNoDifference ? List.of(false) : List.of(false, true);
         }
         if (type == Op.Alloc.class) {
-            // How many allocations a step makes depends on the design. A search that counts them tries each.
+            // Either no allocation of the step fails, or all do. The cases in between are not listed, because the
+            // number of allocations depends on the code under test. A search that wants them counts the allocations.
             return List.of(Op.Alloc.OK, Op.Alloc.FAILS);
         }
         Object[] constants = type.getEnumConstants();
@@ -38,6 +42,7 @@ final class ArgValues {
         }
         return switch (name) {
             case "len", "size" -> IntStream.rangeClosed(1, bounds.vas()).boxed().toList();
+            // The order of a large folio. bounds.order() is the largest order in the model.
             case "order" -> IntStream.rangeClosed(1, bounds.order()).boxed().toList();
             // The order after a split. Anonymous folios of order 1 do not exist.
             case "into" ->
@@ -45,10 +50,13 @@ final class ArgValues {
                         .filter(order -> order != 1)
                         .boxed()
                         .toList();
+            // A granule is the part of a page that has one tag.
             case "granule" -> IntStream.range(0, bounds.granules()).boxed().toList();
+            // The number of heap objects in a page. Each has at least one granule.
             case "objects" ->
                 IntStream.rangeClosed(1, bounds.granules()).boxed().toList();
             case "tag" -> IntStream.range(0, bounds.tags()).boxed().toList();
+            // The model reduces the data of a whole page to one small number.
             case "data" -> IntStream.range(0, bounds.data()).boxed().toList();
             default -> throw new IllegalStateException("no domain for " + name);
         };

@@ -27,18 +27,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Defines the steps by which the kernel finishes what has been started. The progress check requires that these steps
- * alone lead from every state to an idle one, in which no call, reclaim, migration or swapoff is in progress.
+ * Defines the <em>finishing steps</em>: those by which the kernel completes work that has been started. The check for
+ * deadlocks and endless retries uses them. It requires that from every state, finishing steps alone can lead to an idle
+ * state, in which no call, reclaim, migration or swapoff is in progress.
  *
- * <p>New system calls, signals and injected failures do not count as finishing steps. They could end an endless retry,
- * and so would hide it.
+ * <p>New system calls, signals and injected failures are not finishing steps. They could break the kernel out of an
+ * endless retry, and the check would then miss that bug.
  */
 public final class Finishing {
     /**
-     * Steps that finish nothing themselves, but are needed by other work. Swapoff needs the first three to empty its
-     * device. A reservation of tag storage needs migration to move the data out of a block.
+     * Steps that complete nothing themselves, but that other work needs. Swapoff needs the first three to empty its
+     * device. The last three serve a <em>reservation of tag storage</em>: a fault that needs a block of RAM for a
+     * page's tags, and must first migrate other data out of that block.
      */
-    private static final Set<Class<? extends Op>> EMPTYING = Set.of(
+    private static final Set<Class<? extends Op>> SUPPORTING_STEPS = Set.of(
             Readahead.class,
             Unuse.class,
             Shmem.Unuse.class,
@@ -48,7 +50,7 @@ public final class Finishing {
 
     private Finishing() {}
 
-    /** All finishing steps within the bounds, whether or not a preset enables them. */
+    /** All finishing steps for a model of this size, including those of features that a search has switched off. */
     public static List<Op> steps(Bounds bounds) {
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -66,18 +68,20 @@ public final class Finishing {
     }
 
     /**
-     * Whether steps of this kind are finishing steps. They must be kernel steps that end some work, continue a call in
-     * progress, or are in {@link #EMPTYING}. A kind continues a call if it can be rejected with {@code NO_SUCH_CALL}.
+     * Whether steps of this kind are finishing steps. They must be steps of the kernel, not of the program. They must
+     * also end some work, or continue a call in progress, or be one of the {@link #SUPPORTING_STEPS}.
      */
     private static boolean continuesWork(OpKind kind) {
         if (kind.actor() != Actor.KERNEL) {
             return false;
         }
+        // Only a step that continues a call can be rejected because there is no such call.
         return kind.ends() != Ends.NOTHING
                 || kind.rejections().contains(Rejection.NO_SUCH_CALL)
-                || EMPTYING.contains(kind.type());
+                || SUPPORTING_STEPS.contains(kind.type());
     }
 
+    /** Whether this argument of a step injects a failure: a failed allocation, or a signal. */
     private static boolean isInjected(@Nullable Object argument) {
         return (argument instanceof Op.Alloc alloc && alloc.injects())
                 || argument == Storage.Why.SIGNAL
@@ -85,9 +89,11 @@ public final class Finishing {
     }
 
     /**
-     * Whether one of the {@link #steps} counts as finishing in this state. Readahead counts only for a swapoff, and
-     * migration only for a reservation of tag storage. A call that needs a page may give up only if no frame is free,
-     * as Linux then returns ENOMEM. That keeps the few frames of a small model from looking like a deadlock.
+     * Whether one of the {@link #steps} may be used to finish work in this state. Readahead may be used only during a
+     * swapoff, and migration only during a reservation of tag storage.
+     *
+     * <p>A step that gives up for lack of a page may be used only if no frame is free. Linux then returns ENOMEM.
+     * Without such steps, a small model that runs out of frames would seem to be deadlocked.
      */
     public static boolean counts(Op step, Machine m) {
         if (step instanceof Readahead read) {
@@ -95,21 +101,21 @@ public final class Finishing {
         }
         if (step instanceof Migrate.Isolate isolate) {
             // Migration counts only if it empties the block that the reservation in progress needs next.
-            Call.Reserving reservation = m.claim();
+            Call.Reserving reservation = m.claim(); // null if no reservation is in progress
             return reservation != null && Objects.equals(reservation.next(), m.blockAround(isolate.page()));
         }
         if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
             boolean isReserving = m.claim() != null;
             return isReserving;
         }
-        // A null page stands for a failed allocation.
+        // Swapoff gives up by being interrupted. In the other two steps, a null page stands for a failed allocation.
         boolean givesUp = step instanceof Swapoff.Interrupt
                 || (step instanceof SwapIn.Read read && read.page() == null)
                 || (step instanceof ForkCopy copy && copy.page() == null);
         return !givesUp || isOutOfMemory(m);
     }
 
-    /** Whether no frame is free for a tagged page. */
+    /** Whether no frame is free that could hold a page with memory tags. */
     public static boolean isOutOfMemory(Machine m) {
         for (Pfn page : m.bounds().pfns()) {
             Rejection obstacle = Guards.canAllocate(m, page, /* tagged= */ true);
@@ -120,7 +126,7 @@ public final class Finishing {
         return true;
     }
 
-    /** Names what is in progress; empty if the machine is idle. */
+    /** Lists the work in progress, such as {@code A forking} or {@code p0 locked}; empty if the machine is idle. */
     public static List<String> unfinished(Machine m) {
         List<String> work = new ArrayList<>();
         m.mms().forEach((id, mm) -> {
@@ -140,7 +146,7 @@ public final class Finishing {
         return work;
     }
 
-    /** Whether the kernel is at work on the folio. A soft-offlined page stays locked by design. */
+    /** Whether the kernel is at work on the folio. A soft-offlined page is not busy, although it stays locked. */
     public static boolean isBusy(Folio folio) {
         return folio.writeback() || (folio.locked() && folio.lock() != FolioLock.OFFLINE);
     }
