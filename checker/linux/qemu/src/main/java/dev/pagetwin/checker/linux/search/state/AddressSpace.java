@@ -32,7 +32,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #observation} and {@link #readBack} give the calls that end the test: they report the states of the
  *       pages, swap the pages out, and read them again.
  * </ol>
- * </ol>
  */
 public final class AddressSpace {
 
