@@ -86,7 +86,7 @@ public interface HardwareListener {
      * Another CPU is reading a contpte block without a lock, as fast GUP does, and a PTE of that block holds this value
      * meanwhile. A listener can collect these values to check the result that {@link #readLockless} reports.
      */
-    default void held(@VpnNo int va, long pte) {}
+    default void pteValueDuringLocklessRead(@VpnNo int va, long pte) {}
 
     /** The other CPU has finished its read without a lock, and got this PTE as the result. */
     default void readLockless(@VpnNo int va, long pte) {}

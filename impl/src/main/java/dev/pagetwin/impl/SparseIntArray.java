@@ -10,7 +10,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  */
 public final class SparseIntArray {
     /** The maximum length of the dense form. */
-    public static final int DENSE = 1 << 16;
+    public static final int MAX_DENSE_LENGTH = 1 << 16;
 
     /** The value of {@link #nonDefaults} when the count is out of date. */
     private static final int UNKNOWN = -1;
@@ -29,7 +29,7 @@ public final class SparseIntArray {
     private int nonDefaults;
 
     public SparseIntArray(int length, int defaultValue) {
-        this(length, defaultValue, length > DENSE);
+        this(length, defaultValue, length > MAX_DENSE_LENGTH);
     }
 
     SparseIntArray(int length, int defaultValue, boolean sparse) {
@@ -70,7 +70,7 @@ public final class SparseIntArray {
     }
 
     /** Whether every element has the default value. */
-    public boolean none() {
+    public boolean isAllDefault() {
         if (nonDefaults == UNKNOWN) {
             nonDefaults = countNonDefaults(0, length);
         }
@@ -129,7 +129,7 @@ public final class SparseIntArray {
 
     /** Writes 0 if all elements have the default value. Otherwise writes 1, and then every element. */
     public void save(Snapshot.Writer out) {
-        boolean empty = none();
+        boolean empty = isAllDefault();
         out.putInt(empty ? 0 : 1);
         for (int i = 0; !empty && i < length; i++) {
             out.putInt(get(i));

@@ -35,9 +35,9 @@ class SparseIntArrayTest {
                     map.set(at, value);
                 }
             }
-            assertThat(map.none())
+            assertThat(map.isAllDefault())
                     .isEqualTo(saved(map).equals(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
-            assertThat(array.none()).isEqualTo(map.none());
+            assertThat(array.isAllDefault()).isEqualTo(map.isAllDefault());
             assertThat(saved(map)).isEqualTo(saved(array));
         }
         SparseIntArray other = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
@@ -47,9 +47,9 @@ class SparseIntArrayTest {
         SparseIntArray sparse = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
         sparse.set(0, DEFAULT + 1);
         dense.load(new Snapshot.Reader(saved(sparse)));
-        assertThat(dense.none()).as("the array is empty").isFalse();
+        assertThat(dense.isAllDefault()).as("the array is empty").isFalse();
         dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
-        assertThat(dense.none()).as("the array is empty").isTrue();
+        assertThat(dense.isAllDefault()).as("the array is empty").isTrue();
     }
 
     private static Snapshot saved(SparseIntArray ints) {

@@ -174,7 +174,7 @@ final class ChangeRuns extends PteRuns {
             // The fast loop: one array copy, as far as the source PTEs are alike and the destination is empty.
             int alike = swapped
                     ? swapRunLength(ptes, from, count, firstPte)
-                    : kindRunLength(ptes, from, count, PteCodec.kind(firstPte));
+                    : kindRunLength(ptes, from, count, PteCodec.mappingBits(firstPte));
             i = countBatched(FastLoop.MOVE, emptyRunLength(ptes, to, alike));
             System.arraycopy(ptes, from, ptes, to, i);
             Arrays.fill(ptes, from, from + i, PteCodec.NONE);
@@ -194,7 +194,7 @@ final class ChangeRuns extends PteRuns {
     /** The number of consecutive PTEs whose valid, PROT_NONE, special and contiguous bits equal {@code kind}. */
     private static int kindRunLength(long[] ptes, int at, int count, long kind) {
         int i = 0;
-        while (i < count && PteCodec.kind(ptes[at + i]) == kind) {
+        while (i < count && PteCodec.mappingBits(ptes[at + i]) == kind) {
             i++;
         }
         return i;

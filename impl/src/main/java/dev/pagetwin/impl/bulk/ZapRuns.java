@@ -78,10 +78,10 @@ final class ZapRuns extends PteRuns {
      */
     private int zapPresentRun(long[] ptes, int at, int count, long[] frameWords, boolean freesPages) {
         // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special and contiguous.
-        long kind = PteCodec.kind(ptes[at]);
+        long kind = PteCodec.mappingBits(ptes[at]);
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];
-            if (PteCodec.kind(pte) != kind) {
+            if (PteCodec.mappingBits(pte) != kind) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);

@@ -312,7 +312,7 @@ public final class AddressSpaces {
      */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
         long pte = ptes[mm * pagesPerMm + va];
-        boolean isWritableAndDirty = PteCodec.permits(pte);
+        boolean isWritableAndDirty = PteCodec.isWritableAndDirty(pte);
         return PteCodec.isYoung(pte) && (write ? isWritableAndDirty : PteCodec.isValid(pte));
     }
 
@@ -517,7 +517,7 @@ public final class AddressSpaces {
 
     /** Whether no page is pinned. */
     public boolean noPins() {
-        return pins.none() && pinFlags.none();
+        return pins.isAllDefault() && pinFlags.isAllDefault();
     }
 
     /** Whether the pin has {@code FOLL_WRITE}. */

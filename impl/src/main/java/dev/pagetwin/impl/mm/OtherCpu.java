@@ -245,7 +245,7 @@ public final class OtherCpu {
     private void reportPte(int address) {
         HardwareListener listener = tables.listener();
         if (listener != null && access == RacingAccess.GUP) {
-            listener.held(Ids.vpn(address), tables.words()[tables.at(mm, address)]);
+            listener.pteValueDuringLocklessRead(Ids.vpn(address), tables.words()[tables.at(mm, address)]);
         }
     }
 }

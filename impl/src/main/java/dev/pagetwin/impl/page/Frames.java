@@ -288,7 +288,7 @@ public final class Frames {
     /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
     public boolean wordsHoldAllState() {
         // none() means that no element of the array differs from its default value.
-        return pincount.none() && migrationTo.none();
+        return pincount.isAllDefault() && migrationTo.isAllDefault();
     }
 
     /** Zeroes the tags of {@code count} newly allocated frames, without telling the listener. */
@@ -394,7 +394,7 @@ public final class Frames {
      * Sets or clears {@code AWAITS_COPY} on {@code to}, the head page of a migration destination. Clear the flag before
      * unlocking the destination: {@link #moved} recognises a destination by its lock, and would misread the bit.
      */
-    public void setEmpty(@PfnNo int to, boolean value) {
+    public void setAwaitsCopy(@PfnNo int to, boolean value) {
         setFlag(to, AWAITS_COPY, value);
     }
 

@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks a sequence of page table stores, TLB flushes and barriers ({@link MmuEvent}s) against Arm's rules for changing
  * a page table ({@link MmuRule}s). The events come from the model or from a traced kernel. An instance holds the
  * results: each violation ({@link Breach}), and how often each rule applied. The code of the rules is in {@link Tlb},
- * {@link TagExposure} and {@link Rewrites}, which report their results to this class.
+ * {@link TagExposure} and {@link DirtyStateChecks}, which report their results to this class.
  *
  * <p>Most violations are <em>failures</em>. But some rules have no documented source, or no known harm. A violation of
  * such a rule does not fail the run, and only <em>asks for review</em> by a person.
@@ -62,14 +62,14 @@ public final class MmuChecks {
         private final MmuChecks checks;
         private final Tlb tlb;
         private final TagExposure tags;
-        private final Rewrites rewrites;
+        private final DirtyStateChecks rewrites;
 
         /** The parameters are those of {@link MmuChecks#of}. */
         public Feed(int bbmLevel, Set<Exemption> granted) {
             checks = new MmuChecks(granted);
             tlb = new Tlb(checks, bbmLevel);
             tags = new TagExposure(checks);
-            rewrites = new Rewrites(checks);
+            rewrites = new DirtyStateChecks(checks);
         }
 
         /** Checks the next events, and returns the results of all events so far. */

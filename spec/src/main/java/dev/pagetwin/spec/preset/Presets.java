@@ -108,7 +108,7 @@ public final class Presets {
             }
             Preset generated = Features.preset(features);
             Widening widening = Widening.in(name); // the rule that enlarges the preset, if the name begins with wide-
-            return widening == null ? generated : widening.twinOf(generated);
+            return widening == null ? generated : widening.enlarge(generated);
         }
         return HAND_WRITTEN.stream()
                 .filter(p -> p.name().equals(name))

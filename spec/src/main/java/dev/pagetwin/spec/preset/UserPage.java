@@ -124,7 +124,7 @@ record UserPage(Machine m, MmId mm, Va va) {
         return frames.size() == size
                 && IntStream.range(0, size)
                         .allMatch(i -> space().ptes().get(start.plus(i)) instanceof Pte.Present entry
-                                && entry.unmarked().equals(first.unmarked().withPage(frames.get(i))));
+                                && entry.cleanAndYoung().equals(first.cleanAndYoung().withPage(frames.get(i))));
     }
 
     /** Whether the next step of a fork copies the PTE, or another process shares the frame or the slot. */

@@ -72,7 +72,7 @@ public enum Widening {
 
     /** The twin of a preset, or null if this rule does not apply to the preset. */
     @Nullable
-    Preset twinOf(Preset original) {
+    Preset enlarge(Preset original) {
         if (!appliesTo(original)) {
             return null;
         }

@@ -303,7 +303,7 @@ public class ContpteTables extends PageTables {
             // prot() is the protection as software sees it. permits() is whether hardware may write, which it may not
             // while a writable PTE is clean.
             boolean hasSameAccess =
-                    PteCodec.prot(word) == PteCodec.prot(pte) && PteCodec.permits(word) == PteCodec.permits(pte);
+                    PteCodec.prot(word) == PteCodec.prot(pte) && PteCodec.isWritableAndDirty(word) == PteCodec.isWritableAndDirty(pte);
             boolean lacksDirty = PteCodec.isDirty(pte) && !PteCodec.isDirty(word);
             boolean lacksYoung = PteCodec.isYoung(pte) && !PteCodec.isYoung(word);
             if (!hasSameAccess || lacksDirty || lacksYoung) {

@@ -223,7 +223,7 @@ public class Migrate extends KernelPath {
             allocDestination(pfn, to);
         }
         // An "empty" destination is allocated, but not yet copied to.
-        k.frames.setEmpty(to, false);
+        k.frames.setAwaitsCopy(to, false);
         copyPages(to, pfn);
         return ResultCode.OK;
     }
@@ -233,7 +233,7 @@ public class Migrate extends KernelPath {
         k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
         k.frames.setMigrationTo(pfn, to, /* moved= */ false);
-        k.frames.setEmpty(to, true);
+        k.frames.setAwaitsCopy(to, true);
     }
 
     /** Requires an isolated folio that is fully unmapped and not moved yet, and a usable destination {@code to}. */
@@ -382,7 +382,7 @@ public class Migrate extends KernelPath {
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
-        k.frames.setEmpty(to, false);
+        k.frames.setAwaitsCopy(to, false);
         putDestination(to);
         return ResultCode.OK;
     }

@@ -95,7 +95,7 @@ public final class Finishing {
      * <p>A step that gives up for lack of a page may be used only if no frame is free. Linux then returns ENOMEM.
      * Without such steps, a small model that runs out of frames would seem to be deadlocked.
      */
-    public static boolean counts(Op step, Machine m) {
+    public static boolean mayFinishIn(Op step, Machine m) {
         if (step instanceof Readahead read) {
             return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
         }

@@ -104,7 +104,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
         for (Va va : m.mm(mm).ptes().keys()) {
             // copied() says whether fork copies the PTEs of this VMA at all.
-            if (va.index() >= from && m.mm(mm).vmas().at(va).copied()) {
+            if (va.index() >= from && m.mm(mm).vmas().at(va).forkCopiesPtes()) {
                 return m.withCall(mm, new Forking(child, va));
             }
         }

@@ -61,7 +61,7 @@ final class ProgressProof {
         if (mayLowerMeasure) {
             // Some steps count only in some states. For example, a call may give up only if no frame is free.
             hasStepThatLowersMeasure = RemainingWork.distanceToEndOfTeardown(after) < measure
-                    && Finishing.counts(actionTable.op(action), before);
+                    && Finishing.mayFinishIn(actionTable.op(action), before);
         }
     }
 

@@ -211,7 +211,7 @@ public final class LivenessCheck<S extends Object> {
             Op step = finishingSteps.get(visit.stepsTried++);
             boolean isEnabled = step.guard(visit.machine) == null;
             // Some steps finish work only in certain states. For example, readahead counts only during a swapoff.
-            if (isEnabled && Finishing.counts(step, visit.machine)) {
+            if (isEnabled && Finishing.mayFinishIn(step, visit.machine)) {
                 return step;
             }
         }

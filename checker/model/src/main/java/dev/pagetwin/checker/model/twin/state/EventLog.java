@@ -272,7 +272,7 @@ public final class EventLog implements HardwareListener {
     }
 
     @Override
-    public void held(int va, long pte) {
+    public void pteValueDuringLocklessRead(int va, long pte) {
         // The other CPU is reading a contpte block without a lock. This is one of the values that the PTE had
         // meanwhile.
         if (PteCodec.isValid(pte)) {

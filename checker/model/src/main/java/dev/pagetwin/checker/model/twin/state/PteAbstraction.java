@@ -51,7 +51,7 @@ public final class PteAbstraction {
                 // "writable" is whether software allows writes, and "writes" is whether hardware allows them. The two
                 // differ for a writable PTE that is still clean.
                 /* writable= */ PteCodec.prot(pte) == Prot.RW,
-                /* writes= */ PteCodec.permits(pte),
+                /* writes= */ PteCodec.isWritableAndDirty(pte),
                 PteCodec.isTagged(pte),
                 PteCodec.isDirty(pte),
                 PteCodec.isYoung(pte));

@@ -142,7 +142,7 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
             return new OfProcess(mm);
         }
         // For a Readahead, Finishing.counts() tests whether the slot's device is being swapped off.
-        boolean readsForSwapoff = op instanceof Readahead && Finishing.counts(op, m);
+        boolean readsForSwapoff = op instanceof Readahead && Finishing.mayFinishIn(op, m);
         if (kind.path().equals("swapoff") || op instanceof Unuse || op instanceof Shmem.Unuse || readsForSwapoff) {
             return new OfSwapoff();
         }

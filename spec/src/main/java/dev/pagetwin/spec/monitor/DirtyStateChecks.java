@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * violation ({@link Breach}) is at first only <em>pending</em>. It is reported if a {@link MmuEvent.CleanFolio} event
  * shows that the folio is clean too.
  */
-final class Rewrites {
+final class DirtyStateChecks {
     private final MmuChecks checks;
 
     /** For each thread, its stores since it last dropped a spinlock. */
@@ -27,7 +27,7 @@ final class Rewrites {
     /** The threads that are in a system call which revokes write access but not read access, like {@code MADV_FREE}. */
     private final Set<Long> revokingWrites = new HashSet<>();
 
-    Rewrites(MmuChecks checks) {
+    DirtyStateChecks(MmuChecks checks) {
         this.checks = checks;
     }
 
