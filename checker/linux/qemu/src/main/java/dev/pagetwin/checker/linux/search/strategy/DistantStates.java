@@ -78,7 +78,7 @@ final class DistantStates extends TransitionSource {
         }
         List<TransitionPlan> plans = new ArrayList<>();
         for (Transition transition : queue.next(STATES_PER_JOB)) {
-            State state = planner.stateTowards(transition, drawTargetState(transition));
+            State state = new StateBlender(corpus, dice).stateTowards(transition, drawTargetState(transition));
             plans.add(planner.repeatIn(state, transition));
         }
         return plans;

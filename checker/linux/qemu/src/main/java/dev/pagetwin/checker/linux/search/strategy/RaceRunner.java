@@ -84,7 +84,6 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      * @param firstProfile the timing of the first call without a race, or null if the call did not run to its end
      */
     boolean run(Race race, @Nullable Profile firstProfile) {
-        // race.path() is the part of the program that comes before the race.
         Outcome outcome = worker.tested().run(race.prefix(), race.program());
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         worker.count(Counter.SCHEDULES, 1);

@@ -20,8 +20,7 @@ import java.util.Set;
  * Says how a search of a real kernel divides its budget among the {@link Source}s, which generate its test jobs.
  *
  * <p>There are two levels of weights. The budget is divided among {@link Share}s, in proportion to their weights. A
- * share may combine several sources in a {@link RoundRobin}, whose weights divide the share's jobs among them. An empty
- * {@code RoundRobin} has no jobs.
+ * share may combine several sources in a {@link RoundRobin}, whose weights divide the share's jobs among them.
  *
  * <p>The main strategy is the <em>directed search</em>. It tests single calls, and steers towards the code that the
  * patch changes. One call in one state of memory is a <em>transition</em>.
@@ -39,15 +38,7 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * Returns the shares of the command {@code check}. The weights of the six ordinary shares add up to 100. Four more
-     * shares are special:
-     *
-     * <ul>
-     *   <li>{@link DifferenceChains} has jobs only once the patched and the unpatched kernel are seen to differ. It
-     *       then gets most of the budget.
-     *   <li>{@link SlowPaths} (hibernation and gigantic pages) has no job most of the time.
-     *   <li>The two shares of paging checks (on reclaim and mlock) are not charged to the budget.
-     * </ul>
+     * Returns the shares of the command {@code check}.
      *
      * @param chosen the strategies to run
      * @param redundant the names of the counterexamples to leave out
@@ -57,48 +48,23 @@ public record SearchPlan(
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         RacePlanner races = new RacePlanner(corpus, dice.split());
         Source flushRaces = new FlushRaces(races);
+        boolean isDirected = chosen.contains(Strategy.DIRECTED);
         boolean chosenByUser = chosen.size() < Strategy.values().length;
 
-        Source directed = new RoundRobin()
-                .add(3, new SeedTransitions(planner, seeds))
-                .add(4, new VariedStates(planner))
-                .add(2, new DistantStates(planner, starts))
-                .add(1, new FollowingCalls(planner))
-                .add(2, new BaseComparisons(planner))
-                .add(1, new OrdinaryFolios(planner))
-                .add(1, TransitionLeakChecks.limited(planner));
-        // This replaces the directed search if that is not chosen. It finds the transitions that other strategies need.
-        Source seedsOnly = new RoundRobin()
-                .add(1, new SeedTransitions(planner, seeds))
-                .addFallback(0, DistantStates.untilPatchRuns(planner, starts));
-        // With weight 0, the counterexamples run only after all tests of the ABI's promises to user space. So no slow
-        // counterexample can use up the budget of those tests.
-        Source replay = new RoundRobin()
-                .add(1, new PromisePrograms(Promise.ALL))
-                .addFallback(0, new SavedPrograms(counterexamples, redundant, dice.split()));
-        Source manySchedules = new RoundRobin()
-                .addFallback(1, new ManySchedules(races))
-                .add(2, races.leakChecks())
-                .add(1, flushRaces);
-        Source manyStates = new RoundRobin()
-                .addFallback(4, new ManyStates(races))
-                .add(2, races.leakChecks())
-                .add(1, flushRaces);
-        boolean isDirected = chosen.contains(Strategy.DIRECTED);
-        Source chains = isDirected ? new DifferenceChains(planner) : new RoundRobin();
+        // Six shares do the everyday work, and their weights add up to 100. The other four have a comment.
         List<Share> shares = List.of(
-                new Share(Strategy.DIRECTED, 48, isDirected ? directed : seedsOnly),
-                // The next three shares are special.
-                new Share(Strategy.DIRECTED, 120, chains),
-                new Share(Strategy.DIRECTED, 2, isDirected ? new PagingChecks(corpus) : new RoundRobin()),
-                new Share(Strategy.DIRECTED, 50, isDirected ? new PagingChecksOfDifferences(corpus) : new RoundRobin()),
-                // The other ordinary shares.
-                new Share(Strategy.REPLAY, 12, replay),
+                new Share(Strategy.DIRECTED, 48, isDirected ? directedSearch(planner) : minimalSearch(planner)),
+                // Idle until the patched and the unpatched kernel are seen to differ. Then it gets most of the budget.
+                new Share(Strategy.DIRECTED, 120, isDirected ? new DifferenceChains(planner) : noJobs()),
+                // These two check reclaim and mlock. They run on top of the budget, and may add 2 % and 50 % to it.
+                new Share(Strategy.DIRECTED, 2, isDirected ? new PagingChecks(corpus) : noJobs()),
+                new Share(Strategy.DIRECTED, 50, isDirected ? new PagingChecksOfDifferences(corpus) : noJobs()),
+                new Share(Strategy.REPLAY, 12, promisesThenCounterexamples(redundant)),
                 new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
-                new Share(Strategy.RACES, 10, manySchedules),
-                new Share(Strategy.RACES, 10, manyStates),
+                new Share(Strategy.RACES, 10, racesWithManyTimings(races, flushRaces)),
+                new Share(Strategy.RACES, 10, racesInManyStates(races, flushRaces)),
                 new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())),
-                // The last special share.
+                // Hibernation and gigantic pages. Idle most of the time.
                 new Share(Strategy.SLOW_PATHS, 48, new SlowPaths(corpus, changedFiles, chosenByUser)));
 
         return shares.stream()
@@ -106,9 +72,61 @@ public record SearchPlan(
                 .toList();
     }
 
+    private Source directedSearch(TransitionPlanner planner) {
+        return new RoundRobin()
+                .add(3, new SeedTransitions(planner, seeds))
+                .add(4, new VariedStates(planner))
+                .add(2, new DistantStates(planner, starts))
+                .add(1, new FollowingCalls(planner))
+                .add(2, new BaseComparisons(planner))
+                .add(1, new OrdinaryFolios(planner))
+                .add(1, TransitionLeakChecks.limited(planner));
+    }
+
+    /** Replaces the directed search if that is not chosen. Finds only the transitions that other strategies need. */
+    private Source minimalSearch(TransitionPlanner planner) {
+        return new RoundRobin()
+                .add(1, new SeedTransitions(planner, seeds))
+                .addFallback(0, DistantStates.untilPatchRuns(planner, starts));
+    }
+
     /**
-     * Returns an extra share for a check, which tests the given transitions. Its weight equals the sum of the ordinary
-     * shares, so it gets half of the budget until all its transitions have run.
+     * Tests the ABI's promises to user space, and then replays the counterexamples. A fallback with weight 0 runs only
+     * when the other source has no job. So a slow counterexample cannot use up the budget of the promises.
+     */
+    private Source promisesThenCounterexamples(Set<String> redundant) {
+        return new RoundRobin()
+                .add(1, new PromisePrograms(Promise.ALL))
+                .addFallback(0, new SavedPrograms(counterexamples, redundant, dice.split()));
+    }
+
+    private Source faultInjection() {
+        return new RoundRobin()
+                .add(1, new FaultInjection(corpus, seeds, dice.split()))
+                .add(2, new ErrorPathLeakChecks(corpus));
+    }
+
+    private static Source racesWithManyTimings(RacePlanner races, Source flushRaces) {
+        return new RoundRobin()
+                .addFallback(1, new ManySchedules(races))
+                .add(2, races.leakChecks())
+                .add(1, flushRaces);
+    }
+
+    private static Source racesInManyStates(RacePlanner races, Source flushRaces) {
+        return new RoundRobin()
+                .addFallback(4, new ManyStates(races))
+                .add(2, races.leakChecks())
+                .add(1, flushRaces);
+    }
+
+    private static Source noJobs() {
+        return new RoundRobin();
+    }
+
+    /**
+     * Returns an extra share for a check, which tests the given transitions. Its weight equals that of all the everyday
+     * work, so it gets half of the budget until all its transitions have run.
      */
     public Share forGiven(List<State> transitions) {
         return new Share(
@@ -154,12 +172,6 @@ public record SearchPlan(
             shares.add(new Share(Strategy.FAULT_INJECTION, 10, faultInjection()));
         }
         return shares;
-    }
-
-    private Source faultInjection() {
-        return new RoundRobin()
-                .add(1, new FaultInjection(corpus, seeds, dice.split()))
-                .add(2, new ErrorPathLeakChecks(corpus));
     }
 
     /**

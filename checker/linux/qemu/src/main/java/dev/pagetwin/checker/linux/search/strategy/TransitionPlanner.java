@@ -6,19 +6,15 @@ import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.AvailableMoves;
 import dev.pagetwin.checker.linux.search.state.Dice;
-import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
-import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.search.tester.TransitionPlan;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -27,11 +23,10 @@ import java.util.function.Predicate;
  * call still runs the code that the patch changes.
  *
  * <p>A {@link Move} is a call whose pages are given relative to the folio under test. A {@link Transition} is a move
- * that was tested in one state. A state begins with a {@link StartState}, which has one <em>value</em> for each
- * property of the folio, such as {@code folio=pmd}.
+ * that was tested in one state. A {@link TransitionPlan} lists the moves to test in one state, and the checks to make
+ * after each.
  *
- * <p>All {@link TransitionSource}s share one planner. It remembers how often each move has been planned with each
- * value, so that the sources do not repeat each other.
+ * <p>All {@link TransitionSource}s share one planner, so that they do not repeat each other.
  */
 final class TransitionPlanner {
     /**
@@ -45,8 +40,8 @@ final class TransitionPlanner {
 
     private final Dice dice;
 
-    /** For each move, how often it was planned with each value of a start state, by the value's id. */
-    private final Map<Move, int[]> triesWithValue = new HashMap<>();
+    /** Remembers in which kinds of state {@link #leastTriedMoves} has chosen each move. */
+    private final MoveNovelty novelty = new MoveNovelty();
 
     /** A hash of each state that was passed to {@link #markPlanned}. */
     private final Set<Integer> plannedStateHashes = new HashSet<>();
@@ -106,10 +101,10 @@ final class TransitionPlanner {
         if (!corpus.kernels().hasChangedCode()) {
             return TransitionChecks.READ_BACK;
         }
-        // Even if no call runs the patched code, the patch may have changed data that all calls work on. So in that
+        // If no call runs the changed code, the patch may still have changed data that all calls work on. So in that
         // case, one plan in four reads the pages back after every call.
-        boolean patchIsUnreached =
-                corpus.maxUsefulDistance() == Distance.ELSEWHERE && !corpus.hasRunPatchWithoutInjection();
+        boolean someChangedFunctionHasNotRun = corpus.maxUsefulDistance() == Distance.ELSEWHERE;
+        boolean patchIsUnreached = someChangedFunctionHasNotRun && !corpus.hasRunPatchWithoutInjection();
         return patchIsUnreached && dice.oneIn(4) ? TransitionChecks.READ_BACK : wanted;
     }
 
@@ -130,84 +125,40 @@ final class TransitionPlanner {
     }
 
     /**
-     * Returns a transition's state, with some values of its start state replaced by the values of {@code target}.
-     *
-     * <p>The transition's call should still take the same path through the patch in the new state. The corpus estimates
-     * how likely that is for each value. A value with an estimate of 30 % is adopted 30 % of the time. A value that
-     * would make the state invalid is never adopted.
-     */
-    State stateTowards(Transition transition, StartState target) {
-        StartState start = transition.from().start();
-        List<Dimension.Value> drawnValues = dice.shuffled(target.values());
-        drawnValues.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
-        // For each property whose target value was not drawn, the new state must keep the old value.
-        List<Dimension.Value> requiredValues = new ArrayList<>(start.values());
-        requiredValues.removeIf(value -> drawnValues.contains(target.values().get(value.dimension())));
-        // Adopt the drawn values one by one. Skip a value if no valid state has it together with the required values.
-        for (Dimension.Value value : drawnValues) {
-            requiredValues.add(value);
-            StartState varied = corpus.validStartStates().nearestWith(start, requiredValues);
-            if (varied == null) {
-                requiredValues.remove(value);
-            } else {
-                start = varied;
-            }
-        }
-        return new State(start, transition.from().moves());
-    }
-
-    /**
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
-        // Moves that have run changed code always qualify. Moves that have only entered a changed function qualify less
-        // often as the search goes on: always at first, one time in four once some changed code has run, and never once
-        // all of it has run.
-        boolean allChangedCodeRan = corpus.maxUsefulDistance() == Distance.AT_PATCH;
-        boolean mustRunPatch = allChangedCodeRan || (corpus.hasRunPatchWithoutInjection() && !dice.oneIn(4));
-        Distance limit = mustRunPatch ? Distance.AT_PATCH : Distance.IN_CHANGED_FUNCTION;
+        Distance limit = drawMaxDistanceFromPatch();
         return leastTriedMoves(state, move -> corpus.nearestDistanceOf(move).isWithin(limit), count);
     }
 
     /**
+     * Draws how close to the patch a move must have come. At first, it is enough to have entered a changed function.
+     * Once some changed code has run, that is enough only one time in four. Once all of it has run, it never is.
+     */
+    private Distance drawMaxDistanceFromPatch() {
+        boolean allChangedCodeRan = corpus.maxUsefulDistance() == Distance.AT_PATCH;
+        boolean mustRunPatch = allChangedCodeRan || (corpus.hasRunPatchWithoutInjection() && !dice.oneIn(4));
+        return mustRunPatch ? Distance.AT_PATCH : Distance.IN_CHANGED_FUNCTION;
+    }
+
+    /**
      * Chooses up to {@code count} of the wanted moves that are possible in a state. It prefers the moves that have been
-     * planned least often with the state's values, and counts the chosen moves as planned.
+     * tried least in similar states, and counts a try for each chosen move.
      */
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
         List<Move> candidates = shuffleAndThinOut(
                 availableMoves(state).all().stream().filter(wanted).toList());
         List<Move> chosen = candidates.stream()
-                .map(move -> new Rated(move, noveltyOf(move, state.start())))
+                .map(move -> new Rated(move, novelty.rate(move, state.start())))
                 .sorted(Comparator.comparingDouble(Rated::novelty).reversed())
                 .map(Rated::move)
                 .filter(move -> !corpus.hasTested(state, move))
                 .limit(count)
                 .toList();
-        for (Move move : chosen) {
-            int[] tries = triesOf(move);
-            for (Dimension.Value value : state.start().values()) {
-                tries[value.id()]++;
-            }
-        }
+        chosen.forEach(move -> novelty.countTry(move, state.start()));
         return chosen;
-    }
-
-    /**
-     * Rates how new a move is in a start state. Each value of the state adds 1/(n+1), where n is how often the move has
-     * been planned with that value.
-     */
-    private double noveltyOf(Move move, StartState start) {
-        int[] tries = triesOf(move);
-        double novelty = 0;
-        for (Dimension.Value value : start.values()) {
-            novelty += 1.0 / (1 + tries[value.id()]);
-        }
-        return novelty;
-    }
-
-    private int[] triesOf(Move move) {
-        return triesWithValue.computeIfAbsent(move, absent -> new int[Dimension.VALUES.size()]);
     }
 
     /** Returns the moves in a random order, without most of the slow ones. */

@@ -121,7 +121,7 @@ final class VariedStates extends TransitionSource {
      * Values and calls that are not needed to reach the patch cost time, and may mask a bug.
      */
     private State simplerState(Transition transition) {
-        State nearerDefault = planner.stateTowards(transition, StartState.DEFAULT);
+        State nearerDefault = new StateBlender(corpus, dice).stateTowards(transition, StartState.DEFAULT);
         return new State(
                 nearerDefault.start(),
                 nearerDefault.moves().stream().filter(move -> !dice.oneIn(3)).toList());

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.linux.search.tester;
 
-import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
-import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
@@ -27,9 +25,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the verdict as a {@link Transition} in the result of the current job. The tester chooses one of three checks:
  *
  * <ul>
- *   <li>{@link #addMiss} is the cheapest, for a call that ran no code that the patch changes.
- *   <li>{@link #readBack} swaps the pages out and reads them again.
- *   <li>{@link #compareKernels} compares everything observable with the <em>base</em>, the kernel without the patch.
+ *   <li>{@link #judgeOutcomeOnly} is the cheapest, for a call that ran no code that the patch changes.
+ *   <li>{@link #readBack} swaps the pages out and reads them again. {@link #readBackAndComparePages} adds a run on the
+ *       <em>base</em>, the kernel without the patch.
+ *   <li>{@link #compareKernels} compares everything observable with the base.
  * </ul>
  *
  * <p>An outcome named {@code ours} is from the kernel under test, and one named {@code theirs} is from the base. An
@@ -56,10 +55,13 @@ final class TransitionJudge {
     /** The position of the tested call in its program, counted from 1. The call follows those of the state. */
     private final int callNumber;
 
+    private final PageComparison pageComparison;
+
     TransitionJudge(Worker worker, Program stateProgram, int callNumber) {
         this.worker = worker;
         this.stateProgram = stateProgram;
         this.callNumber = callNumber;
+        this.pageComparison = new PageComparison(worker, callNumber);
     }
 
     /** Handles a state whose building has failed or ended early. It is recorded as a transition without a call. */
@@ -74,7 +76,7 @@ final class TransitionJudge {
      * state may have run changed code, and so have broken this call. If that is possible, the base runs the program
      * too, to look for a regression.
      */
-    Outcome addMiss(MadeCall call) {
+    Outcome judgeOutcomeOnly(MadeCall call) {
         Outcome outcome = call.outcome;
         boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber)
                 && worker.kernels().patch().isRunBy(outcome.trace().code());
@@ -87,50 +89,65 @@ final class TransitionJudge {
     /**
      * Swaps the pages out after a call and reads them again, which shows lost data, dirty bits and tags.
      *
-     * @param base the base, if it should make the call too, otherwise null. Its run shows whether the pages differ
-     *     between the kernels. It also shows the call's path through the code that the patch removes.
-     * @param needsKey whether to compute a digest of the state after the call, by which the search recognises that
+     * @param needsDigest whether to compute a digest of the state after the call, by which the search recognises that
      *     state
      */
-    Outcome readBack(MadeCall call, @Nullable MeteredKernel base, boolean needsKey) {
-        Transition unjudged = call.transition;
-        // Observing the pages means that the program ends with calls that report each page's state, such as its flags.
-        boolean observesPages = unjudged.hasNoCall() || base != null || needsKey;
-        Program program = observesPages ? call.after.programWithPageReport() : call.after.program();
-        Outcome ours = call.outcome;
-        // Continue the program with the read-back. For a transition without a call, the tester has done that already.
-        if (unjudged.hasCall() && ours.isPaused()) {
-            ours = worker.tested().resume(stateProgram, program.followedBy(call.after.readBack()));
-        }
-        // Some outcomes, such as an early end, are a bug only if the base does better.
-        int firstCallToJudge = unjudged.hasNoCall() ? 1 : callNumber;
-        boolean needsVerdictOfBase = Regression.needsRunOnBase(ours, firstCallToJudge);
+    Outcome readBack(MadeCall call, boolean needsDigest) {
+        // A page report consists of further calls, which tell the state of each page, such as its flags.
+        boolean reportsPages = needsDigest || call.transition.hasNoCall();
+        Program program = reportsPages ? call.after.programWithPageReport() : call.after.program();
+        Outcome ours = runReadBackAfter(program, call);
+        List<PageState> pages = reportsPages ? behaviourOf(program, ours).pages() : List.of();
 
-        List<PageState> pages = List.of();
-        Outcome theirs = null;
+        Result result = judgeWithBaseIf(mayShowRegression(call, ours), ours);
+        Transition transition = call.transition.withObservations(
+                result, call.transition.reach(), pages, /* foundDifferences= */ List.of());
+        addToResult(transition, call.code, needsDigest ? call.after.stateDigest(pages) : NO_DIGEST);
+        return ours;
+    }
+
+    /**
+     * As {@link #readBack}, and the base makes the call too. Its run shows whether the pages differ between the
+     * kernels. It also shows the call's path through the code that the patch removes.
+     */
+    Outcome readBackAndComparePages(MadeCall call, MeteredKernel base, boolean needsDigest) {
+        Program program = call.after.programWithPageReport();
+        Outcome ours = runReadBackAfter(program, call);
+        Behaviour ourView = behaviourOf(program, ours);
+        List<PageState> pages = ourView.pages();
+        Outcome theirs = base.run(stateProgram, program);
+        Behaviour baseView = behaviourOf(program, theirs);
+
         // The reach says which parts of the patch the call has run.
-        Reach reach = unjudged.reach();
-        if (observesPages) {
-            Behaviour ourView = behaviourOf(program, ours);
-            pages = ourView.pages();
-            if (base != null) {
-                theirs = base.run(stateProgram, program);
-                Behaviour baseView = behaviourOf(program, theirs);
-                if (unjudged.ranPatch()) {
-                    boolean differs = !ourView.differencesFrom(baseView).isEmpty();
-                    reach = withPathOnBase(reach, theirs.trace(), differs);
-                }
-                needsVerdictOfBase |= theirs.failure() != null;
-            }
+        Reach reach = call.transition.reach();
+        if (call.transition.ranPatch()) {
+            boolean differs = !ourView.differencesFrom(baseView).isEmpty();
+            reach = withPathOnBase(reach, theirs.trace(), differs);
         }
 
-        Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
-        Transition transition = unjudged.withObservations(result, reach, pages, /* foundDifferences= */ List.of());
-        addToResult(transition, call.code, needsKey ? call.after.stateDigest(pages) : NO_DIGEST);
-        if (theirs != null && result == Result.PASSED && theirs.isPaused()) {
-            addPageDifference(transition, call.after, ours, theirs);
+        Result result = judgeWithBaseIf(mayShowRegression(call, ours) || theirs.failure() != null, ours);
+        Transition transition =
+                call.transition.withObservations(result, reach, pages, /* foundDifferences= */ List.of());
+        addToResult(transition, call.code, needsDigest ? call.after.stateDigest(pages) : NO_DIGEST);
+        if (result == Result.PASSED && theirs.isPaused()) {
+            pageComparison.recordIfDifferent(transition, call.after, ours, theirs);
         }
         return ours;
+    }
+
+    /** Lets the guest go on after a call: it runs the rest of {@code program}, and then reads the pages back. */
+    private Outcome runReadBackAfter(Program program, MadeCall call) {
+        // For a transition without a call, the tester has read the pages back already.
+        if (call.transition.hasNoCall() || !call.outcome.isPaused()) {
+            return call.outcome;
+        }
+        return worker.tested().resume(stateProgram, program.followedBy(call.after.readBack()));
+    }
+
+    /** Whether an outcome has something, such as an early end, that is a bug only if the base does better. */
+    private boolean mayShowRegression(MadeCall call, Outcome ours) {
+        int firstCallToJudge = call.transition.hasNoCall() ? 1 : callNumber;
+        return Regression.needsRunOnBase(ours, firstCallToJudge);
     }
 
     private Behaviour behaviourOf(Program program, Outcome outcome) {
@@ -153,7 +170,7 @@ final class TransitionJudge {
             }
             transition = unjudged.withObservations(
                     Result.COMPARED, reach, ours.behaviour().pages(), differences);
-            addPageDifference(transition, call.after, ours.outcome(), theirs.outcome());
+            pageComparison.recordIfDifferent(transition, call.after, ours.outcome(), theirs.outcome());
         }
         addToResult(
                 transition, call.code, call.after.stateDigest(ours.behaviour().pages()));
@@ -202,39 +219,6 @@ final class TransitionJudge {
                 .code(callNumber, callNumber)
                 .within(worker.kernels().patch().old());
         return reach.withBase(oldCodeRun, baseTrace.branches(callNumber, callNumber), differs);
-    }
-
-    /** Adds the state after a call to the job's result if its pages differ from those of the base. */
-    private void addPageDifference(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
-        ComparablePages ourView = pageProperties(ours);
-        ComparablePages baseView = pageProperties(theirs);
-        List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
-        if (differing.isEmpty() || !Transition.canCompareKernelsAfter(List.of(transition.move()))) {
-            return;
-        }
-        // This digest covers both kernels: the state on the kernel under test, and the pages that a process sees on the
-        // base.
-        String digestOfBothStates = Digest.of(
-                after.stateDigest(transition.pages()), baseView.visible().toString());
-        worker.result()
-                .pageDifferences()
-                .add(new JobResult.PageDifference(
-                        transition.after(),
-                        differing,
-                        List.copyOf(baseView.ofAnyPage()),
-                        digestOfBothStates,
-                        transition.steps(),
-                        transition.ranPatch()));
-    }
-
-    /**
-     * Returns the properties of the pages after the call, such as their flags. Some properties are invisible to a
-     * process, and our QEMU plugin reads them from kernel structures. These are included only if the plugin can read
-     * the same structures in both kernels.
-     */
-    private ComparablePages pageProperties(Outcome outcome) {
-        ComparablePages properties = ComparablePages.of(outcome.program(), outcome.trace(), callNumber);
-        return worker.kernels().canReadSameStructures() ? properties : properties.visibleOnly();
     }
 
     /**

@@ -99,7 +99,7 @@ public final class TransitionTester {
         Transition transition = call.transition();
         boolean callMissedPatch = transition.hasCall() && !transition.ranPatch();
         if (callMissedPatch && checks.appliesOnlyIfPatchRan()) {
-            return judge.addMiss(call);
+            return judge.judgeOutcomeOnly(call);
         }
 
         // The base is the kernel without the patch. Injected failures and certain calls rule out a comparison with it.
@@ -115,7 +115,11 @@ public final class TransitionTester {
         boolean patchRemovesCode = !worker.kernels().patch().old().isEmpty();
         boolean needsPathOnBase = patchRemovesCode && transition.hasCall() && transition.ranPatch();
         boolean runsOnBase = needsPathOnBase || checks == TransitionChecks.READ_BACK_AND_COMPARE_PAGES;
-        return judge.readBack(call, runsOnBase ? base : null, /* needsKey= */ checks.comparesKernels());
+        boolean needsDigest = checks.comparesKernels();
+        if (base != null && runsOnBase) {
+            return judge.readBackAndComparePages(call, base, needsDigest);
+        }
+        return judge.readBack(call, needsDigest);
     }
 
     /** Makes a call on the kernel under test. Returns null in the cases that {@link #test} lists. */

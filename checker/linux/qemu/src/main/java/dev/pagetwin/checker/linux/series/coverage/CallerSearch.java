@@ -20,10 +20,17 @@ import java.util.function.Predicate;
  * Searches for a way in which the guest, the virtual machine of the tests, can run some kernel code. {@link
  * Reachability} makes a new instance for each search.
  *
- * <p>The search goes from the code to its callers, then to their callers, and so on. Direct calls are read from the
- * binary. The binary does not show the callers of a function whose address is taken, or of a function without
- * instructions. In those cases the search looks for the function's name in the source. It reads the source as {@link
- * Unit}s: statements, declarations and definitions.
+ * <p>The search goes from the code to its callers, then to their callers, and so on. It switches between two means:
+ *
+ * <ul>
+ *   <li>Direct calls are read from the binary.
+ *   <li>The binary does not show who calls a function through a pointer, or a function without instructions. For these,
+ *       the search follows the function's name through the source.
+ * </ul>
+ *
+ * <p>For example, the binary shows that {@code foo()} is called by {@code bar()}, whose address is taken. In the
+ * source, the table {@code bar_ops} names {@code bar}, and {@code baz()} names {@code bar_ops}. So the search goes on
+ * with the callers of {@code baz()} in the binary.
  *
  * <p>The {@code can...} methods return true as soon as they find a way to the code, and also when in doubt. Otherwise
  * they note the dead end, from which {@link #reasonFromDeadEnds} makes the reason for the report.
@@ -31,6 +38,16 @@ import java.util.function.Predicate;
 final class CallerSearch {
     /** A name that occurs in this many files is assumed to be in use, without further search. */
     private static final int MAX_FILES = 12;
+
+    /** What the search for the uses of a name has shown. */
+    private enum Verdict {
+        /** The guest may reach a use, or there are too many uses to tell. */
+        REACHABLE,
+        /** The uses do not lead to a way in, or the search has followed them before. */
+        DEAD_END,
+        /** The source shows no use. A macro may still build the name with {@code ##}. */
+        NOT_FOUND
+    }
 
     private final PatchedTree tree;
 
@@ -76,7 +93,7 @@ final class CallerSearch {
             return canRunInstructions(code);
         }
         SourceFile definingFile = tree.patchedFile(function.path());
-        return canReachUseOf(function.name(), definingFile, /* isStatic= */ function.local(), /* expectsUse= */ false);
+        return followName(function.name(), definingFile, /* isStatic= */ function.local()) == Verdict.REACHABLE;
     }
 
     /**
@@ -155,69 +172,47 @@ final class CallerSearch {
         if (definition == null) {
             return true;
         }
-        return canReachUseOf(
-                node.name, tree.patchedFile(definition.path()), definition.local(), /* expectsUse= */ true);
+        // The address is taken somewhere. If the source does not show where, the function counts as reachable.
+        SourceFile definingFile = tree.patchedFile(definition.path());
+        return followName(node.name, definingFile, /* isStatic= */ definition.local()) != Verdict.DEAD_END;
     }
 
     /**
-     * Whether the guest may reach a place in the source that names a function, a table or a macro.
+     * Looks in the source for the uses of a function, a table or a macro, and asks whether the guest may reach one.
      *
-     * @param definingFile the file that defines the name
      * @param isStatic whether the name is static, so that only {@code definingFile} can use it
-     * @param expectsUse whether the name should have a use, for example because the binary takes its address. If the
-     *     source shows no such use, a macro may have built the name with {@code ##}, so the name counts as reachable.
      */
-    private boolean canReachUseOf(String name, SourceFile definingFile, boolean isStatic, boolean expectsUse) {
-        // A name that the search has followed already can lead to nothing new.
+    private Verdict followName(String name, SourceFile definingFile, boolean isStatic) {
         boolean isNewName = seenNames.add(definingFile.path() + ":" + name);
         if (!isNewName) {
-            return false;
+            return Verdict.DEAD_END;
         }
         List<SourceFile> files = isStatic ? List.of(definingFile) : tree.filesMentioning(name, MAX_FILES);
         boolean foundUse = false;
         for (SourceFile file : files) {
-            // The name may be the handler of files in sysfs or the like, and it may have other uses.
-            List<KnobDeclaration> handledFiles = virtualFilesHandledBy(name, file);
-            List<Unit> users = otherUses(file, name, handledFiles);
-            for (KnobDeclaration declaration : handledFiles) {
-                unusedInterfaces.add(declaration.kind().text() + " " + declaration.name());
+            NameUses uses = NameUses.find(name, file, compiledCode);
+            if (canReachAnyOf(uses, file)) {
+                return Verdict.REACHABLE;
             }
-            // A handler of a file in sysfs or the like can run only if the guest opens that file.
-            if (handledFiles.stream().anyMatch(this::isOpenedByGuest)
-                    || users.stream().anyMatch(unit -> canRunUnit(file, unit))) {
-                return true;
-            }
-            foundUse |= !handledFiles.isEmpty() || !users.isEmpty();
+            foundUse |= !uses.isEmpty();
         }
         if (!foundUse) {
             uncalledFunctions.add(name + "()");
         }
         boolean searchWasCutShort = files.size() == MAX_FILES;
-        boolean hasHiddenUse = expectsUse && !foundUse;
-        return searchWasCutShort || hasHiddenUse;
+        if (searchWasCutShort) {
+            return Verdict.REACHABLE;
+        }
+        return foundUse ? Verdict.DEAD_END : Verdict.NOT_FOUND;
     }
 
-    /** Returns the files of sysfs, procfs and the like that a source file declares with this handler. */
-    private List<KnobDeclaration> virtualFilesHandledBy(String handler, SourceFile source) {
-        return KnobDeclaration.findAllIn(source).stream()
-                .filter(declaration -> declaration.isNamedFile() && declaration.hasHandler(handler))
-                .toList();
-    }
-
-    /**
-     * Returns the units of a file that use a name. Skips the units that an {@code #if} leaves out, and the units that
-     * declare one of the {@code handledFiles}.
-     */
-    private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> handledFiles) {
-        return file.units().stream()
-                .filter(unit -> Reachability.usesName(unit, name))
-                .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
-                .filter(unit -> !overlapsAny(unit, handledFiles))
-                .toList();
-    }
-
-    private boolean overlapsAny(Unit unit, List<KnobDeclaration> declarations) {
-        return declarations.stream().anyMatch(declaration -> unit.overlaps(declaration.line(), declaration.line()));
+    private boolean canReachAnyOf(NameUses uses, SourceFile file) {
+        for (KnobDeclaration declaration : uses.virtualFiles()) {
+            unusedInterfaces.add(declaration.kind().text() + " " + declaration.name());
+        }
+        // A handler of a file in sysfs or the like can run only if the guest opens that file.
+        return uses.virtualFiles().stream().anyMatch(this::isOpenedByGuest)
+                || uses.otherUses().stream().anyMatch(unit -> canRunUnit(file, unit));
     }
 
     private boolean isOpenedByGuest(KnobDeclaration file) {
@@ -225,8 +220,8 @@ final class CallerSearch {
     }
 
     /**
-     * Whether the guest may reach a unit. A unit in a function is reachable if the function is. A unit outside
-     * functions, such as a table, is reachable if a use of the name that it defines is.
+     * Whether the guest may reach a unit of the source: a statement, a declaration or a definition. A unit in a
+     * function is reachable if the function is. For any other unit, such as a table, the search follows its name.
      */
     private boolean canRunUnit(SourceFile file, Unit user) {
         Optional<SourceFunction> function = file.functionAt(user.first());
@@ -234,8 +229,8 @@ final class CallerSearch {
             return canRunFunction(function.get());
         }
         boolean isStatic = file.path().endsWith(".c") && user.words().contains("static");
-        // A unit that defines no name, such as an initcall, cannot be followed, and so counts as reachable.
-        return user.name().isEmpty() || canReachUseOf(user.name(), file, isStatic, /* expectsUse= */ true);
+        // A unit counts as reachable if it defines no name, as with an initcall, or if no use of its name is found.
+        return user.name().isEmpty() || followName(user.name(), file, isStatic) != Verdict.DEAD_END;
     }
 
     /** Returns the reason to report after a search that found no way to the code. Empty if it noted no dead end. */
