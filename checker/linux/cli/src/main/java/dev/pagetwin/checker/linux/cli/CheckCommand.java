@@ -9,6 +9,7 @@ import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.linux.cli.source.SourceRunner;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
@@ -37,7 +38,7 @@ import picocli.CommandLine.Option;
  *
  * <ul>
  *   <li>a whole kernel, from {@code --tree} or {@code --kernel}, which is booted under QEMU;
- *   <li>single C files, from {@code --source}, which run on the model and are judged by {@link SourceVerdict}.
+ *   <li>single C files, from {@code --source}, which run on the model and are tested by {@link SourceRunner}.
  * </ul>
  */
 @CommandLine.Command(
@@ -145,7 +146,7 @@ final class CheckCommand extends TargetCommand {
             SourceDesign design = target.sources().compileDesign();
             RandomCheck.Settings settings =
                     new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
-            return new SourceVerdict(design, comparison.of(design), context).check(settings);
+            return new SourceRunner(design, comparison.of(design), context).check(settings);
         });
     }
 
@@ -159,7 +160,7 @@ final class CheckCommand extends TargetCommand {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 KernelSearchChoice search =
                         new KernelSearchChoice(regressions(), chosenStrategies(), failFast, verbose, resume, cluster);
-                WholeKernel kernel = target.openKernel(this, context, search);
+                WholeKernel kernel = target.kernelOpener(this, context).prepare(search);
                 return kernel.check(target.compilePrograms(userTests, this, context), context);
             }
         });

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.linux.cli.source.NewFailureWriter;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.Explorer;
@@ -135,16 +136,15 @@ final class ExploreCommand extends TargetCommand {
         SourceDesign design = target.sources().compileDesign();
         ExhaustiveCheck check =
                 search.newCheck(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
-        SourceVerdict verdict = new SourceVerdict(design, comparison.of(design), context);
-        // verdict.explore starts the search. It supplies the failureWriter, which saves a failure as a counterexample
-        // unless the files have the same failure without the patch.
-        return verdict.explore(failureWriter -> check.run(
+        NewFailureWriter failureWriter = new NewFailureWriter(design, context);
+        RunResult result = check.run(
                 new Explorer(Options.defaults().withWorkers(workers)),
                 /* remote= */ null,
                 Phrases.count(workers, "thread"),
                 verbose,
                 failureWriter,
-                context));
+                context);
+        return failureWriter.finalResult(result);
     }
 
     private int exploreKernel() {
@@ -162,7 +162,7 @@ final class ExploreCommand extends TargetCommand {
                     try (@Nullable SearchCluster cluster = engine.connect()) {
                         KernelSearchChoice choice =
                                 KernelSearchChoice.ofExploration(verbose, checkpointDirectory, cluster);
-                        return target.openKernel(this, context, choice).explore(request, context);
+                        return target.kernelOpener(this, context).prepare(choice).explore(request, context);
                     }
                 });
     }

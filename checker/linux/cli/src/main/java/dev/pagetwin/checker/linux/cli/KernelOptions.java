@@ -105,7 +105,7 @@ final class KernelOptions {
     /** The values of {@code --kernel} that are paths. */
     List<Path> paths() {
         return kernel.stream()
-                .filter(value -> arePathsOfBuiltKernel(List.of(value)))
+                .filter(value -> BuiltKernel.isGivenAsPaths(List.of(value)))
                 .map(Path::of)
                 .toList();
     }
@@ -140,11 +140,7 @@ final class KernelOptions {
 
     /** Whether a version was given, and not a path. */
     boolean isStock() {
-        return isKernelGiven() && !arePathsOfBuiltKernel(kernel);
-    }
-
-    private static boolean arePathsOfBuiltKernel(List<String> values) {
-        return BuiltKernel.isGivenAsPaths(values);
+        return isKernelGiven() && !BuiltKernel.isGivenAsPaths(kernel);
     }
 
     /** These options as the text of a shell command, for the line that says how to replay a failure. */

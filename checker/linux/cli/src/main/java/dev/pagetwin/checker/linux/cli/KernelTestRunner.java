@@ -47,7 +47,8 @@ final class KernelTestRunner implements TestRunner {
         this.reporter = reporter;
         this.kernel = new KeptKernel(context -> {
             boolean hasDesigns = designs.areNamed(target.sources());
-            return target.openForTests(command, context, hasDesigns ? designs.load(target.sources()) : List.of());
+            return target.kernelOpener(command, context)
+                    .openForTests(hasDesigns ? designs.load(target.sources()) : List.of());
         });
     }
 

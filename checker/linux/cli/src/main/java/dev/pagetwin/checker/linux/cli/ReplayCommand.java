@@ -5,6 +5,7 @@ import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.linux.cli.source.SourceRunner;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.StepFileRunner;
@@ -102,11 +103,12 @@ final class ReplayCommand extends TargetCommand {
                 out,
                 context -> {
                     if (target.bootsKernel()) {
-                        return target.openKernel(this, context, KernelSearchChoice.NONE)
+                        return target.kernelOpener(this, context)
+                                .prepare(KernelSearchChoice.NONE)
                                 .replay(inputs, debug, context);
                     }
                     SourceDesign design = target.sources().compileDesign();
-                    return new SourceVerdict(design, comparison.of(design), context).replay(inputs);
+                    return new SourceRunner(design, comparison.of(design), context).replay(inputs);
                 });
     }
 

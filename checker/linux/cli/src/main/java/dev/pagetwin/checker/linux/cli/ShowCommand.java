@@ -95,7 +95,14 @@ final class ShowCommand extends Command {
         Output.checkWritableFile("--c", reproducerFile);
         // Null if the file holds steps of the model, and not system calls.
         KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());
-        return kernelCex == null ? showSteps(given, input, printer) : showCalls(kernelCex, printer);
+        if (kernelCex != null) {
+            showCalls(kernelCex, printer);
+        } else if (reproducerFile != null && !outputs.writesFiles()) {
+            convertStepsToC(given, input, printer);
+        } else {
+            showSteps(given, input, printer);
+        }
+        return ExitCode.PASS;
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */
@@ -104,26 +111,38 @@ final class ShowCommand extends Command {
         return compiled == null ? designs.loadIfSelected() : compiled;
     }
 
-    /** Shows a counterexample of the model. The "reproducer" is the C program that {@code --c} writes. */
-    private int showSteps(Path given, CexFiles.Input input, StepShow printer) {
-        boolean reproducerIsOnlyOutputFile = reproducerFile != null && !outputs.writesFiles();
-        boolean runsSteps = !reproducerIsOnlyOutputFile && printer.usesDesign(input);
-        if (!runsSteps) {
-            rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
+    /** Handles {@code --c} without {@code --html} or {@code --itf}. The steps are printed only with {@code --json}. */
+    private void convertStepsToC(Path given, CexFiles.Input input, StepShow printer) {
+        rejectDesignOptions();
+        String source = reproducerSource(input.parseSteps());
+        if (outputs.json()) {
+            showOnSelectedDesign(given, input, printer);
+        }
+        printer.writeIfRequested(reproducerFile, () -> source);
+    }
+
+    /** Shows a counterexample of the model, and also writes the C program if {@code --c} is given. */
+    private void showSteps(Path given, CexFiles.Input input, StepShow printer) {
+        if (!printer.usesDesign(input)) {
+            rejectDesignOptions();
         }
         // Translate first, so that steps without a C translation are rejected before anything is printed.
         String source = reproducerFile == null ? "" : reproducerSource(input.parseSteps());
-        // --c replaces the usual text output, but not the output of --json.
-        if (!reproducerIsOnlyOutputFile || outputs.json()) {
-            Design design = selectedDesign();
-            printer.show(given, input, design, comparison.of(design));
-        }
+        showOnSelectedDesign(given, input, printer);
         printer.writeIfRequested(reproducerFile, () -> source);
-        return ExitCode.PASS;
+    }
+
+    private void showOnSelectedDesign(Path given, CexFiles.Input input, StepShow printer) {
+        Design design = selectedDesign();
+        printer.show(given, input, design, comparison.of(design));
+    }
+
+    private void rejectDesignOptions() {
+        rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
     }
 
     /** Shows a counterexample of a kernel. Nothing is run, and {@code printer} only writes the output files. */
-    private int showCalls(KernelCex cex, StepShow printer) {
+    private void showCalls(KernelCex cex, StepShow printer) {
         String mode = "on a counterexample of system calls";
         rejectOptions(mode, "--itf");
         rejectOptions(mode, DESIGN_OPTIONS);
@@ -137,7 +156,6 @@ final class ShowCommand extends Command {
                             ? List.of(Output.oneLine(cex.finding().failure().text()))
                             : KernelCexText.lines(cex));
         }
-        return ExitCode.PASS;
     }
 
     /** Translates the steps of the model into a C program. */

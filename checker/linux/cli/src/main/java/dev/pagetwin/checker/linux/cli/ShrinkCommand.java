@@ -39,7 +39,7 @@ final class ShrinkCommand extends TargetCommand {
 
     private Target open(RunContext context) {
         return target.bootsKernel()
-                ? target.openKernel(this, context, KernelSearchChoice.NONE)
+                ? target.kernelOpener(this, context).prepare(KernelSearchChoice.NONE)
                 : shrinking.onDesign(target.sources().compileDesign());
     }
 }

@@ -4,33 +4,22 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.result.Target;
 import dev.pagetwin.checker.linux.cli.watch.Watch;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
-import dev.pagetwin.checker.linux.oracle.StockBaselines;
-import dev.pagetwin.checker.linux.run.KernelComparison;
 import dev.pagetwin.checker.linux.run.KernelInputs;
-import dev.pagetwin.checker.linux.run.KernelTarget;
-import dev.pagetwin.checker.linux.run.OpenKernel;
-import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
-import dev.pagetwin.checker.linux.run.WholeKernel;
-import dev.pagetwin.checker.linux.run.tree.LinuxTarget;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
-import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Mixin;
 
 /**
- * The options that choose what a command tests, and the code that opens that {@link Target}. There are three kinds:
+ * The options that choose the <em>target</em>, which is what a command tests. There are three kinds:
  *
  * <ul>
  *   <li>{@code --tree}: a source tree with a patch series, which is built and booted under QEMU;
@@ -42,8 +31,6 @@ import picocli.CommandLine.Mixin;
  * <p>An option that the chosen target would ignore is an error. For example,
  * {@code command.rejectOptions("with --kernel", "--tree")} fails with "--tree: has no effect with --kernel" if the user
  * has given {@code --tree}.
- *
- * <p>The class also reads, compiles and validates the user's tests, since that work depends on the target.
  */
 final class TargetOptions {
     @Mixin
@@ -106,75 +93,31 @@ final class TargetOptions {
     }
 
     /**
-     * Returns the target of {@code --kernel} or {@code --tree}. A kernel image is fetched now, and a tree is built
-     * later.
-     *
-     * @param search the options of the search for bugs that the command will run on the kernel
+     * Turns off the requirement that the tests cover enough of the patched code, unless the user has asked for it with
+     * {@code --fail-under}. This is for {@code run} and {@code replay}, whose tests may concern only a small part of a
+     * patch series.
      */
-    WholeKernel openKernel(Command command, RunContext context, KernelSearchChoice search) {
-        Path tree = sources.treeToBuild();
-        if (tree == null) {
-            return imageTarget(kernel, command, context, search);
+    void acceptAnyCoverage(Command command) {
+        if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
+            buildOptions.acceptAnyCoverage();
         }
-        Path patch = sources.patch();
-        return new LinuxTarget(
-                buildOptions.request(tree, patch, kernel, search),
-                kernel.setup(cache.cache(), command, context.progress()).buildingWith(buildOptions.llvm()),
-                searchSettings(command, search),
-                search.regressions(), // saved counterexamples, which are replayed before the search
-                new SourcesInModel(patch)); // tests the changed C files in the Java model, where that is possible
     }
 
-    /**
-     * Opens the kernel on which {@code linux run} runs its tests. If there are several kernels, or any designs, the
-     * result runs the tests on all of them, and prints a table with a column for each kernel and each design.
-     *
-     * @param designs Java implementations of the code that saves tags. They run in the model, and not under QEMU
-     */
-    OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.DesignUnderTest> designs) {
-        Map<String, KernelOptions> optionsByKernel = kernel.splitByKernel();
-        if (optionsByKernel.size() == 1 && designs.isEmpty()) {
-            return openKernel(command, context, KernelSearchChoice.NONE).open();
-        }
-        Map<String, KernelTarget> targets = new LinkedHashMap<>();
-        optionsByKernel.forEach(
-                (name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
-        if (designs.isEmpty()) {
-            return new KernelComparison(targets, /* designs= */ null);
-        }
-        // After the kernels, the tests run on the designs, whose columns are added to the kernels' tables.
-        return new KernelComparison(
-                targets,
-                (tables, tests, runContext) -> new LitmusDesigns(designs, runContext).runBeside(tests, tables));
+    SourceOptions sources() {
+        return sources;
     }
 
-    private SearchSettings searchSettings(Command command, KernelSearchChoice search) {
-        boolean hasSeedOption = command.commandLine().getParseResult().hasMatchedOption("--seed");
-        return new SearchSettings(
-                cache.cache(),
-                kernel.mirror(),
-                hasSeedOption,
-                search.strategies(),
-                search.journal(),
-                search.cluster(),
-                Rerun.lines(command));
+    /** Whether the target is booted under QEMU, as opposed to C files on the model. */
+    boolean bootsKernel() {
+        return kernel.isKernelGiven() || sources.treeToBuild() != null;
     }
 
-    /** Fetches or unpacks the kernel image that {@code options} name, and returns it as a target without a patch. */
-    private KernelTarget imageTarget(
-            KernelOptions options, Command command, RunContext context, KernelSearchChoice search) {
-        Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
-        return new KernelTarget(
-                prepared.vm(),
-                /* base= */ null, // there is no unpatched kernel to compare with
-                options.shellOptions(),
-                // For an unmodified ("stock") kernel, pass the failures that are already known for its Linux version.
-                options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
-                searchSettings(command, search),
-                search.regressions(),
-                search.verbose(),
-                search.failFast());
+    /** Returns the object that fetches or builds the kernel, for a target that {@link #bootsKernel boots one}. */
+    KernelOpener kernelOpener(Command command, RunContext context) {
+        return new KernelOpener(sources, kernel, cache, buildOptions, command, context);
     }
+
+    // ---- the user's tests, whose handling depends on the target
 
     /**
      * Reads the user's tests, before a kernel is fetched, built or booted. A test is a program, or a litmus test: a
@@ -223,26 +166,6 @@ final class TargetOptions {
         } catch (SetupException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
-    }
-
-    /**
-     * Turns off the requirement that the tests cover enough of the patched code, unless the user has asked for it with
-     * {@code --fail-under}. This is for {@code run} and {@code replay}, whose tests may concern only a small part of a
-     * patch series.
-     */
-    void acceptAnyCoverage(Command command) {
-        if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
-            buildOptions.acceptAnyCoverage();
-        }
-    }
-
-    SourceOptions sources() {
-        return sources;
-    }
-
-    /** Whether the target is booted under QEMU, as opposed to C files on the model. */
-    boolean bootsKernel() {
-        return kernel.isKernelGiven() || sources.treeToBuild() != null;
     }
 
     /** Rejects a missing or malformed counterexample before a kernel is fetched, built or booted. */

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.common.csyntax;
 import java.util.List;
 import java.util.Set;
 
-/** Tells {@link UnitParser} what a piece of C outside a function declares, given the texts of its tokens. */
+/** Tells the parsers what a piece of C outside a function declares, given the texts of its tokens. */
 final class DeclarationWords {
     private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
 

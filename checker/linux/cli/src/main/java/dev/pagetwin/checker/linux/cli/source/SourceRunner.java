@@ -1,0 +1,86 @@
+package dev.pagetwin.checker.linux.cli.source;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.csource.InheritedFailures;
+import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.FileCheck;
+import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.twin.Compare;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Runs {@code check} or {@code replay} on single C files of the kernel. The files have been compiled into a
+ * <em>design</em>, an implementation that runs on pagetwin's model.
+ *
+ * <p>If the files are patched, only the patch is judged. A failure that the unpatched files have too is
+ * <em>inherited</em>: the report names it, but it does not fail the run. {@link PatchJudge} takes care of that.
+ */
+public final class SourceRunner {
+    private final SourceDesign design;
+
+    /** How strictly the design is compared with the specification. */
+    private final Compare compare;
+
+    private final RunContext context;
+    private final PatchedSourceReport report;
+    private final PatchJudge judge;
+
+    private List<String> reviewNotes = List.of();
+
+    /** Creates the runner for the files of {@code --source}. */
+    public SourceRunner(SourceDesign design, Compare compare, RunContext context) {
+        this(design, compare, context, SignaturePrefix.of(design));
+    }
+
+    /** Creates a runner for patched files, whose failures have this prefix in the {@code --baseline} file. */
+    public SourceRunner(SourceDesign design, Compare compare, RunContext context, SignaturePrefix prefix) {
+        this.design = design;
+        this.compare = compare;
+        this.context = context;
+        this.report = new PatchedSourceReport(prefix);
+        this.judge = new PatchJudge(design, report, context);
+    }
+
+    /** Replays counterexamples. A counterexample that fails on the unpatched files too is skipped. */
+    public RunResult replay(List<Path> files) {
+        return judge.runAndJudge(tested -> new FileCheck(tested, compare, context).run(files));
+    }
+
+    /** Runs a random search. It goes on past failures that are inherited, or that {@code --baseline} accepts. */
+    public RunResult check(RandomCheck.Settings settings) {
+        return judge.runAndJudge(tested -> searchAtRandom(tested, settings));
+    }
+
+    /** @param tested {@link #design}, or the copy without leak checks that the judge uses for a second run */
+    private RunResult searchAtRandom(SourceDesign tested, RandomCheck.Settings settings) {
+        RandomCheck check =
+                new RandomCheck(tested, compare, settings, context, found -> recordIfNotNew(tested, found));
+        // The search limits the length of its summary, so tell it how many lines the report will add.
+        check.leaveRoomFor(() -> judge.countAddedSummaryLines(tested));
+        RunResult result = check.run();
+        reviewNotes = check.reviewNotes();
+        return result;
+    }
+
+    /** If a failure is inherited, or accepted by {@code --baseline}, records it for the report and returns true. */
+    private boolean recordIfNotNew(SourceDesign tested, RandomSearch.FailingRun found) {
+        InheritedFailures inherited = tested.inheritedFailures();
+        if (inherited != null
+                && inherited.recordIfInherited(found.preset().bounds(), compare, found.ops(), found.divergence())) {
+            return true;
+        }
+        return report.recordIfAccepted(FailureResults.signature(found.divergence()), context.baseline());
+    }
+
+    /**
+     * Notes on the advisory rules that the code broke in the last {@link #check}. Breaking such a rule does not fail
+     * the check, but a person should review the code.
+     */
+    public List<String> reviewNotes() {
+        return reviewNotes;
+    }
+}
