@@ -1,21 +1,15 @@
 package dev.pagetwin.checker.linux.report;
 
-import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Json;
-import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.patch.TreeFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -24,9 +18,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The finished report of a command that tests a real kernel, and its rendering as text, JSON and HTML.
- * {@link KernelSummary} collects the contents during the run. The text consists of {@link Note}s, which are grouped
- * into one <em>row</em> for each {@link Topic}. It has a complete form, and a brief form that leaves out details.
+ * The finished report of a command that tests a real kernel. {@link KernelSummary} collects the contents during the
+ * run, and {@link KernelReportFormats} renders them. The text consists of {@link Note}s. It has a complete form, and a
+ * brief form that leaves out details.
  *
  * <p>The command prints the result of one of these methods:
  *
@@ -114,25 +108,15 @@ public record KernelReport(
      * form, unless {@code verbose} is set or the file cannot be written.
      */
     public RunResult writeFileAndSummarise(RunContext context, boolean verbose) {
+        KernelReportFormats formats = new KernelReportFormats(this);
         Path file = context.out().resolve(TreeFiles.REPORT);
-        boolean isFileWritten = context.tryWrite(() -> Output.write(file, fileText()));
+        boolean isFileWritten = context.tryWrite(() -> Output.write(file, formats.fileText()));
         boolean printsEverything = verbose || !isFileWritten;
-        List<String> lines = new ArrayList<>(printsEverything ? completeLines() : briefLines());
+        List<String> lines = new ArrayList<>(printsEverything ? formats.completeLines() : formats.briefLines());
         if (isFileWritten) {
             lines.add("complete report: " + file);
         }
         return toResult(lines);
-    }
-
-    private List<String> briefLines() {
-        return NoteRows.brief(notesForTerminal()).linesWith(changesOrEmpty());
-    }
-
-    private List<Note> notesForTerminal() {
-        if (verdict() == Verdict.PASS && !patchTitle.isEmpty()) {
-            return TerminalNotes.afterPatchPassed(notes);
-        }
-        return tests.stream().anyMatch(TestResult::isNewFailure) ? TerminalNotes.afterNewFailure(notes) : notes;
     }
 
     /**
@@ -169,79 +153,16 @@ public record KernelReport(
 
     /** The result of the command, with these lines as its summary. */
     private RunResult toResult(List<String> lines) {
+        KernelReportFormats formats = new KernelReportFormats(this);
         return new RunResult(
-                tests, lines, KernelConclusion.of(this), json(), this::html, /* hasCompleteReport= */ true);
+                tests, lines, KernelConclusion.of(this), formats.json(), formats::html, /* hasCompleteReport= */ true);
     }
 
     Verdict verdict() {
         return new RunResult(tests, List.of()).verdict();
     }
 
-    private List<TestResult> changesOrEmpty() {
+    List<TestResult> changesOrEmpty() {
         return Objects.requireNonNullElse(behaviourChanges, List.of());
-    }
-
-    private List<TestResult> failedAndInconclusiveTests() {
-        return Stream.concat(
-                        tests.stream().filter(TestResult::isNewFailure),
-                        tests.stream().filter(TestResult::isInconclusive))
-                .toList();
-    }
-
-    /** The contents of the report file. */
-    private String fileText() {
-        List<String> lines = new ArrayList<>(List.of(Output.oneLine(verdict() + ": " + KernelConclusion.of(this)), ""));
-        for (TestResult test : failedAndInconclusiveTests()) {
-            lines.addAll(RunReport.testLines(test, Colours.PLAIN));
-            lines.add("");
-        }
-        lines.addAll(completeLines());
-        return String.join("\n", lines) + "\n";
-    }
-
-    /** The complete form of the text, with the counters. */
-    private List<String> completeLines() {
-        List<String> lines = NoteRows.complete(notes).linesWith(changesOrEmpty());
-        if (!counters.isEmpty()) {
-            lines.add("counters");
-        }
-        counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
-        return lines;
-    }
-
-    private Record json() {
-        return new JsonReport(
-                NoteRows.complete(notes).linesWith(changesOrEmpty()),
-                counters,
-                search == null ? null : search.json().get(),
-                coverage == null ? null : coverage.json());
-    }
-
-    /** The JSON report. The names of the components are its keys. */
-    private record JsonReport(
-            List<String> summary,
-            Map<String, Long> counters,
-            @Json.OmitNull @Nullable Record exploration,
-            @Json.OmitNull @Nullable Record coverage) {}
-
-    private String html(VerdictLine lastLine) {
-        NoteRows briefRows = NoteRows.brief(notes);
-        // The rows that say what was tested, for the top of the page.
-        List<String> header = Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
-                .flatMap(topic -> briefRows.row(topic).stream())
-                .toList();
-        // The page shows the behaviour changes in a section of their own, so the brief text leaves them out.
-        return new PatchPage(
-                        patchTitle,
-                        lastLine.text(),
-                        failedAndInconclusiveTests(),
-                        /* tables= */ RunPage.Section.ofOutcomes(tests),
-                        header,
-                        changesOrEmpty(),
-                        Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
-                        briefRows.linesWithoutChanges(),
-                        completeLines(),
-                        search == null ? null : search.matrix().get())
-                .html();
     }
 }

@@ -12,19 +12,15 @@ import dev.pagetwin.checker.linux.report.KernelReport.Note;
 import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.verdict.Evidence;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.checker.litmus.OutcomeTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -46,6 +42,8 @@ public final class KernelSummary {
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
 
+    private final TableDisplay tableDisplay = new TableDisplay();
+
     /** The errors that the executor (our program in the guest) had in the first boot. Repeats are not reported. */
     private final Set<String> bootErrors = new HashSet<>();
 
@@ -58,22 +56,22 @@ public final class KernelSummary {
      * The names and signatures (identifying texts) of the behaviour changes reported so far. This set is shared with
      * the summaries that {@link #forFurtherSearch} returns.
      */
-    private Set<String> reportedChanges = new HashSet<>();
+    private final Set<String> reportedChanges;
+
+    /** The behaviour changes that do not fail the run. */
+    private List<TestResult> changes = List.of();
 
     /**
-     * The behaviour changes that do not fail the run. Null means that the report has no row for behaviour changes, as
-     * when nothing was compared with the unpatched kernel. An empty list means that a comparison has found no change.
+     * Whether the report has a row for those changes, which says "no behaviour change" if there are none. False, for
+     * example, if nothing was compared with the unpatched kernel.
      */
-    private @Nullable List<TestResult> changes;
+    private boolean hasRowForChanges;
 
     /** The description of the search; null if there was none. */
     private KernelReport.@Nullable SearchDescription search;
 
     /** Which changed lines have run; null until the coverage is known. */
     private @Nullable CoverageReport coverage;
-
-    /** If several kernels are compared, receives the table of outcomes of each litmus test; otherwise null. */
-    private @Nullable Consumer<OutcomeTable<Sweep>> tableConsumer;
 
     /** The number of counterexamples that this kernel cannot replay. */
     private int unreplayableCount;
@@ -82,6 +80,15 @@ public final class KernelSummary {
 
     /** The title of the patch series under test; empty without one. */
     private String patch = "";
+
+    /** Creates an empty summary. */
+    public KernelSummary() {
+        this(new HashSet<>());
+    }
+
+    private KernelSummary(Set<String> reportedChanges) {
+        this.reportedChanges = reportedChanges;
+    }
 
     // Results.
 
@@ -106,30 +113,9 @@ public final class KernelSummary {
         return tests;
     }
 
-    /**
-     * From now on, sends each litmus test's table of outcomes to {@code comparison}, which shows several kernels side
-     * by side. The test's own result then has no table.
-     */
-    public void divertTables(Consumer<OutcomeTable<Sweep>> comparison) {
-        tableConsumer = comparison;
-    }
-
-    /** Whether the result of a litmus test shows its table of outcomes. True until {@link #divertTables} is called. */
-    public boolean showsTables() {
-        return tableConsumer == null;
-    }
-
-    /**
-     * Returns the lines that show a litmus test and its table of outcomes. After {@link #divertTables}, this hands the
-     * table over instead, and returns no lines.
-     */
-    public List<String> showOrDivertTable(OutcomeTable<Sweep> table) {
-        if (tableConsumer != null) {
-            tableConsumer.accept(table);
-            return List.of();
-        }
-        return Stream.concat(table.test().questionLines().stream(), table.lines().stream())
-                .toList();
+    /** Where this run shows the tables of outcomes of its litmus tests. */
+    public TableDisplay tableDisplay() {
+        return tableDisplay;
     }
 
     // Notes and caveats.
@@ -245,9 +231,9 @@ public final class KernelSummary {
      */
     public void addComparison(List<TestResult> found, boolean changesFailRun) {
         tests.addAll(found);
-        // With no changes found, the list becomes empty instead of null, so that the report says "no behaviour change".
         if (!changesFailRun || found.isEmpty()) {
-            changes = Stream.concat(changes().stream(), found.stream()).toList();
+            hasRowForChanges = true;
+            changes = Stream.concat(changes.stream(), found.stream()).toList();
         }
     }
 
@@ -260,7 +246,7 @@ public final class KernelSummary {
     }
 
     public List<TestResult> changes() {
-        return Objects.requireNonNullElse(changes, List.of());
+        return changes;
     }
 
     /** Records that the run ended before any test could start. The coverage is then unknown. */
@@ -283,8 +269,7 @@ public final class KernelSummary {
      * summary will not report the behaviour changes of this summary again.
      */
     public KernelSummary forFurtherSearch() {
-        KernelSummary further = new KernelSummary();
-        further.reportedChanges = reportedChanges;
+        KernelSummary further = new KernelSummary(reportedChanges);
         further.patch = patch;
         return further;
     }
@@ -338,16 +323,8 @@ public final class KernelSummary {
      */
     public KernelReport report(List<TestResult> results, RunContext context, String passMessage) {
         CounterNotes.addTo(this, counters, errorsAfterBoot());
-        if (unreplayableCount > 0) {
-            backgroundNote(
-                    Topic.SKIPPED,
-                    Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
-        }
-        List<String> accepted = ExcusedFailureNotes.signaturesInBaseline(results, context);
-        accepted.forEach(signature -> note(Topic.KNOWN, signature + " (accepted by --baseline)"));
-        if (!accepted.isEmpty()) {
-            caveats.add(accepted.size() + " accepted by --baseline");
-        }
+        noteUnreplayableFiles();
+        noteFailuresInBaseline(results, context);
         RunResult afterBaseline = context.baseline().markKnownFailures(new RunResult(results, List.of()));
         boolean interrupted = context.stop().shouldStop();
         // An interrupted run must not pass.
@@ -355,13 +332,29 @@ public final class KernelSummary {
         return new KernelReport(
                 patch,
                 finalResults,
-                changes,
+                hasRowForChanges ? changes : null,
                 caveats,
                 coverage,
                 search,
                 notes,
                 counters.byLabel(),
                 passMessage.isEmpty() ? "no new failure in " + describeExtent(finalResults) : passMessage);
+    }
+
+    private void noteUnreplayableFiles() {
+        if (unreplayableCount > 0) {
+            backgroundNote(
+                    Topic.SKIPPED,
+                    Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
+        }
+    }
+
+    private void noteFailuresInBaseline(List<TestResult> results, RunContext context) {
+        List<String> accepted = ExcusedFailureNotes.signaturesInBaseline(results, context);
+        accepted.forEach(signature -> note(Topic.KNOWN, signature + " (accepted by --baseline)"));
+        if (!accepted.isEmpty()) {
+            caveats.add(accepted.size() + " accepted by --baseline");
+        }
     }
 
     /**

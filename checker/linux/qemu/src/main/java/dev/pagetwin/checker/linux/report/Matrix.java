@@ -41,15 +41,24 @@ public final class Matrix {
     private final Map<State, String> differences = new HashMap<>();
 
     /** The transitions that were made in each state. */
-    private final Map<State, List<Transition>> byState = new LinkedHashMap<>();
+    private final Map<State, List<Transition>> transitionsByState = new LinkedHashMap<>();
 
     /** The pages that were observed in each state. */
-    private final Map<State, List<PageState>> pages = new HashMap<>();
+    private final Map<State, List<PageState>> pagesByState = new HashMap<>();
 
     /** The table of strings. The data has each text once, and refers to it by its index here. */
-    private final Map<String, Integer> texts = new LinkedHashMap<>();
+    private final Map<String, Integer> indexByText = new LinkedHashMap<>();
 
     private Matrix() {}
+
+    /** Returns the data, with a table for each backing and folio size. */
+    public static Record of(List<Transition> shown, List<Change> changes) {
+        Matrix matrix = new Matrix();
+        changes.forEach(matrix::addChange);
+        shown.forEach(matrix::addTransition);
+        List<TableJson> tables = matrix.tables();
+        return new Document(tables, new ArrayList<String>(matrix.indexByText.keySet()));
+    }
 
     /**
      * Fills {@link #differences} for one behaviour change. A change is a group of transitions in which the same
@@ -68,8 +77,8 @@ public final class Matrix {
     }
 
     private void addTransition(Transition transition) {
-        pages.put(transition.after(), transition.pages());
-        byState.computeIfAbsent(transition.from(), state -> new ArrayList<>()).add(transition);
+        pagesByState.put(transition.after(), transition.pages());
+        transitionsByState.computeIfAbsent(transition.from(), state -> new ArrayList<>()).add(transition);
     }
 
     /**
@@ -79,19 +88,16 @@ public final class Matrix {
         return transition.from().then(transition.move());
     }
 
-    /** Returns the data, with a table for each backing and folio size. */
-    public static Record of(List<Transition> shown, List<Change> changes) {
-        Matrix matrix = new Matrix();
-        changes.forEach(matrix::addChange);
-        shown.forEach(matrix::addTransition);
-        Map<String, List<StateJson>> states = new TreeMap<>();
-        matrix.byState.forEach((state, transitions) -> {
+    /** Groups the rows of all states into tables, sorted by their names. */
+    private List<TableJson> tables() {
+        Map<String, List<StateJson>> rowsByTable = new TreeMap<>();
+        transitionsByState.forEach((state, transitions) -> {
             String table = state.start().get("backing") + "," + state.start().get("folio");
-            states.computeIfAbsent(table, name -> new ArrayList<>()).add(matrix.row(state, transitions));
+            rowsByTable.computeIfAbsent(table, name -> new ArrayList<>()).add(row(state, transitions));
         });
         List<TableJson> tables = new ArrayList<>();
-        states.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
-        return new Document(tables, new ArrayList<String>(matrix.texts.keySet()));
+        rowsByTable.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
+        return tables;
     }
 
     /** The row of a state. */
@@ -102,24 +108,26 @@ public final class Matrix {
                 .toString()
                 .lines()
                 .toList();
+        // moveCount() is the number of calls that lead from the start state to this state.
+        List<String> callsAfterStart =
+                programLines.subList(programLines.size() - state.moveCount(), programLines.size());
+        List<String> pageTexts = pagesByState.getOrDefault(state, List.of()).stream()
+                .map(Object::toString)
+                .distinct()
+                .toList();
+        String programText = String.join("\n", programLines);
+        return new StateJson(state.start().toString(), programText, callsAfterStart, pageTexts, cells(transitions));
+    }
+
+    /** Encodes each transition as three numbers: its call, its {@link Mark}, and its difference from the base. */
+    private List<Integer> cells(List<Transition> transitions) {
         List<Integer> cells = new ArrayList<>();
         for (Transition transition : transitions) {
             cells.add(textIndex(transition.call().toString()));
             cells.add(mark(transition).ordinal());
             cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
         }
-        // moveCount() is the number of calls that lead from the start state to this state.
-        List<String> callsAfterStart =
-                programLines.subList(programLines.size() - state.moveCount(), programLines.size());
-        return new StateJson(
-                state.start().toString(),
-                String.join("\n", programLines),
-                callsAfterStart,
-                pages.getOrDefault(state, List.of()).stream()
-                        .map(Object::toString)
-                        .distinct()
-                        .toList(),
-                cells);
+        return cells;
     }
 
     private Mark mark(Transition transition) {
@@ -137,7 +145,7 @@ public final class Matrix {
 
     /** Returns the index of a text in the table of strings, and adds the text if it is new. */
     private int textIndex(String text) {
-        return texts.computeIfAbsent(text, absent -> texts.size());
+        return indexByText.computeIfAbsent(text, absent -> indexByText.size());
     }
 
     private record Document(List<TableJson> tables, List<String> texts) {}
@@ -151,8 +159,7 @@ public final class Matrix {
      * @param program the whole program that builds the state
      * @param steps the last calls of that program, which lead from the start state to this state
      * @param pages descriptions of the pages that were observed in this state, without duplicates
-     * @param transitions three numbers for each transition: the index of its call's text, the ordinal of its
-     *     {@link Mark}, and the index of the text of its difference from the base
+     * @param transitions the cells of the row, as {@link Matrix#cells} encodes them
      */
     private record StateJson(
             String start, String program, List<String> steps, List<String> pages, List<Integer> transitions) {}

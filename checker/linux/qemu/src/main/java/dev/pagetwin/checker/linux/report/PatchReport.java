@@ -5,8 +5,6 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
-import dev.pagetwin.checker.linux.series.coverage.ChangedLine;
-import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
@@ -16,7 +14,6 @@ import dev.pagetwin.checker.linux.triage.repro.Reproducers;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -65,26 +62,38 @@ public record PatchReport(Series series, RunContext context) {
             blame.addAll(codeLines("in the last program", ran.last()));
         }
         Path file = test.counterexample();
+        List<String> detail = new ArrayList<>(blame);
         if (file != null && reproducer != null) {
-            Path report = file.resolveSibling(test.name() + ".txt");
-            Path reproducerFile = file.resolveSibling(test.name() + ".c");
-            List<String> body = new ArrayList<>(KernelCexText.forMail(cex, pages.differenceLines()));
-            body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
-
-            boolean written = context.tryWrite(() -> {
-                Output.write(report, mailText(blame, body));
-                Output.write(reproducerFile, reproducer.source());
-            });
-            if (written) {
-                blame.addAll(List.of("report: " + report, "C reproducer: " + reproducerFile));
-                reproducer.note().lines().forEach(line -> blame.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
-            }
+            List<String> description = KernelCexText.forMail(cex, pages.differenceLines());
+            detail.addAll(writeFilesBeside(file, test.name(), blame, description, reproducer));
         }
         // patchesThatRan() numbers the patches from 1, and index() from 0.
         Predicate<HunkCoverage> isOfCulprit =
                 hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
-        return withLikeliestLine(
-                withAddedDetail(test, blame), cex.finding().failure().title(), ran.suspect(), isOfCulprit);
+        String failureTitle = cex.finding().failure().title();
+        return LikeliestLine.addTo(withAddedDetail(test, detail), failureTitle, ran.suspect(), isOfCulprit);
+    }
+
+    /**
+     * Writes the report and the C reproducer next to a counterexample file. Returns the lines that tell the user about
+     * them, or no lines if they cannot be written.
+     */
+    private List<String> writeFilesBeside(
+            Path file, String name, List<String> blame, List<String> description, Reproducers.Reproducer reproducer) {
+        Path report = file.resolveSibling(name + ".txt");
+        Path reproducerFile = file.resolveSibling(name + ".c");
+        List<String> body = new ArrayList<>(description);
+        body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
+        boolean written = context.tryWrite(() -> {
+            Output.write(report, mailText(blame, body));
+            Output.write(reproducerFile, reproducer.source());
+        });
+        if (!written) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>(List.of("report: " + report, "C reproducer: " + reproducerFile));
+        reproducer.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
+        return lines;
     }
 
     private static List<String> codeLines(String where, CoverageReport ran) {
@@ -129,46 +138,7 @@ public record PatchReport(Series series, RunContext context) {
         return test.withDetail((detail.isEmpty() ? "" : detail + "\n") + String.join("\n", lines));
     }
 
-    /**
-     * Gives a result the location of the changed line that is the likeliest cause. The hunk is chosen by these
-     * criteria, the most important first:
-     *
-     * <ol>
-     *   <li>A line of the hunk ran.
-     *   <li>The hunk has a line with no instruction of its own, whose enclosing condition ran ({@link Status#FOLDED}).
-     *   <li>The hunk changes any code.
-     *   <li>The hunk belongs to the patch that is blamed.
-     *   <li>The hunk has the most lines that ran.
-     * </ol>
-     *
-     * @param rule the kind of failure, for reports that group locations by it
-     */
-    public static TestResult withLikeliestLine(
-            TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> isOfBlamedPatch) {
-        Comparator<HunkCoverage> byLikelihood = Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
-                .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)
-                .thenComparing(hunk -> !hunk.lines().isEmpty())
-                .thenComparing(isOfBlamedPatch::test)
-                .thenComparing(hunk -> hunk.count(Status.RAN));
-        return ran.hunks().stream()
-                .max(byLikelihood)
-                .map(hunk -> test.withLocation(
-                        new TestResult.Location(hunk.file().path(), firstLineThatRan(hunk), rule, List.of())))
-                .orElse(test);
-    }
-
     private static List<String> wrap(String text) {
         return Wrap.words("", Output.oneLine(text), WIDTH);
-    }
-
-    /**
-     * The number of the hunk's first added line that ran. If no added line ran, the number of the hunk's first line.
-     */
-    private static int firstLineThatRan(HunkCoverage hunk) {
-        return hunk.lines().stream()
-                .filter(line -> line.ran() && !line.deleted())
-                .map(ChangedLine::number)
-                .findFirst()
-                .orElse(hunk.line());
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.FixCheck;
 import dev.pagetwin.checker.linux.report.ExcusedFailureNotes;
 import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
@@ -62,7 +63,8 @@ record FixedFailures(KernelRun run) {
                 run.knownSignatures(),
                 run.context().stop());
         Judgement judgement = reversed.judge(baseFailure, /* shrink= */ true);
-        if (judgement instanceof Judgement.New fixed && fixed.finding().isFixedOn(run.runner(), unpatched)) {
+        if (judgement instanceof Judgement.New fixed
+                && FixCheck.isFixed(fixed.finding(), run.runner(), unpatched)) {
             return fixed.finding();
         }
         return null;

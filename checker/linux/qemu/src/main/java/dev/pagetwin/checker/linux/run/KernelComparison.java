@@ -97,7 +97,7 @@ public final class KernelComparison implements OpenKernel {
         RunContext namedContext = context.withProgress(OverallProgress.restartedFor(context, name));
         KernelSummary summary = new KernelSummary();
         // Keep the table of each litmus test out of this summary. Add it as a column to that test's joint table.
-        summary.divertTables(outcomes -> {
+        summary.tableDisplay().divertTo(outcomes -> {
             JointTable jointTable = tables.computeIfAbsent(outcomes.test().name(), testName -> new JointTable());
             jointTable.add(name, outcomes);
         });

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.FindingCoverage;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.triage.Attempt.Answer;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
@@ -157,7 +158,7 @@ final class BaseTrial {
             return true;
         }
         boolean crashesInCounterRead = finding.failure().counterFile() != null;
-        return crashesInCounterRead && finding.coverageOn(runner).intersects(code);
+        return crashesInCounterRead && new FindingCoverage(finding).ofLastProgram(runner).intersects(code);
     }
 
     /** Records that the base has a failure, and returns the judgement that says so. */

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.PatchComparison;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
@@ -240,7 +241,7 @@ public final class Judge {
         }
         // The failure may be a wrong value that is followed by a crash. If the base has the wrong value but does not
         // crash, only the crash is new. Judge that crash instead.
-        Finding crash = repeated.findNewCrash(patched, trial.base());
+        Finding crash = new PatchComparison(patched, trial.base()).findNewCrash(repeated);
         if (crash != null) {
             return decide(crash, shrink, log);
         }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Noise;
+import dev.pagetwin.checker.linux.oracle.finding.PatchComparison;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     /** Runs the {@code earlier} programs and then {@code program}. Returns the first regression in it, or null. */
     public @Nullable Finding findRegression(List<Program> earlier, Program program) {
-        return Finding.findRegression(tested, base, earlier, program);
+        return new PatchComparison(tested, base).findRegression(earlier, program);
     }
 
     /** Confirms a regression, and shrinks it if asked to. Records in {@code log} what was tried, for the report. */

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.FixCheck;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.report.TriageLog;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
@@ -547,7 +548,7 @@ class JudgeTest {
         String base = "leak 4 committed memory on mmap";
         Finding leak = finding(base, Program.parse("setup; mmap"));
 
-        assertThat(leak.isFixedOn(runner(patched), runner(base))).isEqualTo(fixed);
+        assertThat(FixCheck.isFixed(leak, runner(patched), runner(base))).isEqualTo(fixed);
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.FixCheck;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
@@ -111,7 +112,7 @@ class RegressionsTest {
         String base = "lost-data on madvise.pageout, load";
         Finding bug = JudgeTest.finding(base, Program.parse("setup; mmap; store data=1; madvise.pageout; load"));
 
-        assertThat(bug.isFixedOn(JudgeTest.runner(patched), JudgeTest.runner(base)))
+        assertThat(FixCheck.isFixed(bug, JudgeTest.runner(patched), JudgeTest.runner(base)))
                 .isEqualTo(fixed);
     }
 

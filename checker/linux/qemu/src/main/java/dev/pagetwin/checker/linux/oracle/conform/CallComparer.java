@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.oracle.conform.WorkloadModel.State;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Memory;
@@ -10,6 +11,7 @@ import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,8 +32,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>If no end state agrees, that is a {@link Mismatch}.
  * </ol>
  *
- * <p>The comparison also records which <i>arrows</i> Linux has taken. An arrow is a change of a page's state, as drawn
- * in the model's state diagrams.
  */
 final class CallComparer {
     /** Makes calls on the real kernel, and returns the states of its pages. */
@@ -55,9 +55,9 @@ final class CallComparer {
     }
 
     /**
-     * Makes a call on Linux and on the model, and returns the state after it. Returns null if the call is not defined
-     * in this state, if the model lacks it, or if the results differ in more than the <i>minor flags</i>: the
-     * contiguous bit and the dirty bits.
+     * Makes a call on Linux and on the model, and returns the state after it. Returns null if the search cannot go on
+     * after this call: the call is undefined in this state, the model lacks it, Linux fails, or the two sides differ in
+     * more than the contiguous bit and the dirty bits.
      */
     @Nullable
     AgreedState compare(WorkloadModel model, AgreedState before, Call call) {
@@ -66,9 +66,8 @@ final class CallComparer {
             // The behaviour of the call is undefined in this state.
             return null;
         }
-        WorkloadModel.Ends ends = model.possibleEndsOf(before.modelStates(), call);
-        Set<WorkloadModel.State> endStates = ends.sureArrowsByEndState().keySet();
-        boolean modelLacksCall = endStates.isEmpty() && !ends.missingFeatures().isEmpty();
+        CallEnds ends = CallEnds.of(model, before.modelStates(), call);
+        boolean modelLacksCall = ends.states().isEmpty() && !ends.missingFeatures().isEmpty();
         if (modelLacksCall) {
             results.missingFeatures.addAll(ends.missingFeatures());
             return null;
@@ -79,38 +78,43 @@ final class CallComparer {
         if (linuxPages == null) {
             return null;
         }
+        Map<List<AbstractPage>, Set<State>> endsByPages = groupByPages(model, ends.states(), before.ignoredFlags());
         results.inLinux.add(before.pages(), call, linuxPages);
+        endsByPages.keySet().forEach(modelPages -> results.inModel.add(before.pages(), call, modelPages));
 
-        Map<List<AbstractPage>, Set<WorkloadModel.State>> modelEnds =
-                groupByPages(model, endStates, before.ignoredFlags());
-        modelEnds.keySet().forEach(modelPages -> results.inModel.add(before.pages(), call, modelPages));
-        Set<WorkloadModel.State> agreeing = modelEnds.get(linuxPages);
         // The known shortcomings of the model that this call or an earlier one has run into.
-        Set<PlanLimit> limitsMet = ends.limitsMet();
+        Set<PlanLimit> limitsMet = EnumSet.noneOf(PlanLimit.class);
         limitsMet.addAll(before.limitsMet());
+        limitsMet.addAll(ends.limitsMet());
+
+        Set<State> agreeing = endsByPages.get(linuxPages);
         if (agreeing != null) {
             if (differsBeyondDirtyBits(linuxPages, before.pages())) {
-                // Linux has ended in one of the agreeing states. So if every path of the model to these states takes an
-                // arrow, Linux must have taken that arrow too.
-                ends.arrowsSureForAll(agreeing).forEach(arrow -> results.addSighting(arrow, program));
+                recordArrowsTaken(ends, agreeing, program);
             }
             return new AgreedState(program.calls(), memory, linuxPages, agreeing, before.ignoredFlags(), limitsMet);
         }
 
-        Set<List<AbstractPage>> candidates = new LinkedHashSet<>(modelEnds.keySet());
-        Mismatch mismatch =
-                Mismatch.closest(program, workload.addresses(), before.pages(), linuxPages, candidates, limitsMet);
+        PageMismatch mismatch = PageMismatch.closest(
+                program, workload.addresses(), before.pages(), linuxPages, endsByPages.keySet(), limitsMet);
         results.addMismatch(mismatch);
-        // Compare again without the minor flags that differ. If the sides then agree, go on, and keep ignoring these
-        // flags. Otherwise the sequence ends here.
+        // If only the contiguous bit or dirty bits differ, the search goes on, and ignores those flags from now on.
         Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
-        Mismatch.MINOR_FLAGS.stream().filter(mismatch::differsIn).forEach(ignoredFlags::add);
+        ignoredFlags.addAll(mismatch.differingMinorFlags());
         List<AbstractPage> masked = withoutFlags(ignoredFlags, linuxPages);
-        Set<WorkloadModel.State> nearlyAgreeing =
-                groupByPages(model, endStates, ignoredFlags).get(masked);
+        Set<State> nearlyAgreeing = groupByPages(model, ends.states(), ignoredFlags).get(masked);
         return nearlyAgreeing == null
                 ? null
                 : new AgreedState(program.calls(), memory, masked, nearlyAgreeing, ignoredFlags, limitsMet);
+    }
+
+    /**
+     * Records the <i>arrows</i> (changes of a page's state, as drawn in the model's state diagrams) that Linux must
+     * have taken. Linux has ended in one of the {@code agreeing} states. So if every path of the model to these states
+     * takes an arrow, Linux has taken it too.
+     */
+    private void recordArrowsTaken(CallEnds ends, Set<State> agreeing, Program program) {
+        ends.arrowsSureForAll(agreeing).forEach(arrow -> results.addSighting(arrow, program));
     }
 
     /**
@@ -123,7 +127,7 @@ final class CallComparer {
         try {
             return withoutFlags(ignoredFlags, linux.after(workload, program.calls()));
         } catch (PageSource.KernelFailure failure) {
-            results.addMismatch(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
+            results.addMismatch(new Mismatch.LinuxFailure(program, String.valueOf(failure.getMessage())));
             return null;
         }
     }
@@ -133,10 +137,10 @@ final class CallComparer {
     }
 
     /** Groups states of the model by their pages, without the ignored flags. */
-    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> groupByPages(
-            WorkloadModel model, Set<WorkloadModel.State> states, Set<Flag> ignored) {
-        Map<List<AbstractPage>, Set<WorkloadModel.State>> byPages = new LinkedHashMap<>();
-        for (WorkloadModel.State state : states) {
+    private static Map<List<AbstractPage>, Set<State>> groupByPages(
+            WorkloadModel model, Set<State> states, Set<Flag> ignored) {
+        Map<List<AbstractPage>, Set<State>> byPages = new LinkedHashMap<>();
+        for (State state : states) {
             byPages.computeIfAbsent(withoutFlags(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
                     .add(state);
         }

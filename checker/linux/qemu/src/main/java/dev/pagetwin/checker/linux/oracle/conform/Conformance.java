@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.oracle.conform.ConformanceResults.SearchSize;
 import dev.pagetwin.checker.litmus.plan.KernelChoices;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -68,24 +67,9 @@ public final class Conformance {
         int comparedBefore = comparer.comparedCalls();
         WorkloadModel model = new WorkloadModel(workload, releaseChoices);
         AgreedState afterStart = runStart(model);
-        // The new states at the current depth.
-        List<AgreedState> level = List.of();
-        Set<AgreedState.Identity> visited = new HashSet<>();
-        boolean searchesBeyondStart = false;
-        if (afterStart != null) {
-            level = List.of(afterStart);
-            visited.add(afterStart.identity());
-            boolean isNew = results.addEndState(workload, afterStart.identity());
-            searchesBeyondStart = isNew && results.countEndStates(workload.name()) <= MAX_END_STATES_SEARCHED;
-        }
-        int maxDepth = searchesBeyondStart ? workload.depth() : 0;
-        int depth = 0;
-        for (; depth < maxDepth && !level.isEmpty(); depth++) {
-            level = nextLevel(model, level, workload.calls(), visited);
-        }
-        boolean isExhausted = depth > 0 && level.isEmpty();
-        SearchSize size = new SearchSize(
-                workload.name(), visited.size(), comparer.comparedCalls() - comparedBefore, depth, isExhausted);
+        Reach reach = afterStart == null ? Reach.NONE : searchFrom(afterStart, model);
+        int calls = comparer.comparedCalls() - comparedBefore;
+        SearchSize size = new SearchSize(workload.name(), reach.states(), calls, reach.depth(), reach.isExhausted());
         results.sizeByWorkload.merge(workload.name(), size, SearchSize::plus);
     }
 
@@ -107,6 +91,25 @@ public final class Conformance {
         return state;
     }
 
+    /** Tries the workload's further calls after its start, breadth first, unless that would repeat or cost too much. */
+    private Reach searchFrom(AgreedState afterStart, WorkloadModel model) {
+        KernelWorkload workload = model.workload();
+        boolean isNewEndState = results.addEndState(workload, afterStart.identity());
+        if (!isNewEndState || results.countEndStates(workload.name()) > MAX_END_STATES_SEARCHED) {
+            return Reach.ONLY_START;
+        }
+        Set<AgreedState.Identity> visited = new HashSet<>();
+        visited.add(afterStart.identity());
+        // The new states at the current depth.
+        List<AgreedState> level = List.of(afterStart);
+        int depth = 0;
+        while (depth < workload.depth() && !level.isEmpty()) {
+            level = nextLevel(model, level, workload.calls(), visited);
+            depth++;
+        }
+        return new Reach(visited.size(), depth, /* isExhausted= */ level.isEmpty());
+    }
+
     /** Makes each call in each state of a level, and returns the states that have not been visited yet. */
     private List<AgreedState> nextLevel(
             WorkloadModel model, List<AgreedState> level, List<Call> calls, Set<AgreedState.Identity> visited) {
@@ -120,5 +123,18 @@ public final class Conformance {
             }
         }
         return next;
+    }
+
+    /**
+     * How far a search has come.
+     *
+     * @param isExhausted whether its last calls have led to no new state
+     */
+    private record Reach(int states, int depth, boolean isExhausted) {
+        /** The start could not be compared to its end. */
+        static final Reach NONE = new Reach(/* states= */ 0, /* depth= */ 0, /* isExhausted= */ false);
+
+        /** No call was tried after the start. */
+        static final Reach ONLY_START = new Reach(/* states= */ 1, /* depth= */ 0, /* isExhausted= */ false);
     }
 }

@@ -149,16 +149,14 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
                 Comparator.comparingInt(mismatch -> mismatch.program().calls().size()));
         List<String> lines = new ArrayList<>();
         lines.add("difference: " + shortest.title() + " (" + Phrases.count(alike.size(), "call") + ")");
-        if (!shortest.failure().isEmpty()) {
-            // Linux has failed, as by a crash or lost data. The calls are not printed, since they may reproduce a
-            // security bug of a released kernel.
-            return lines;
+        // If Linux has failed, as by a crash or lost data, only the title is printed. The calls may reproduce a
+        // security bug of a released kernel.
+        if (shortest instanceof PageMismatch page) {
+            lines.addAll(Wrap.words("  calls      ", page.program().toString().replace("\n", "; ")));
+            lines.addAll(Wrap.words("  " + page.address() + " before  ", page.before().toString()));
+            lines.addAll(Wrap.words("  Linux      ", page.linux().toString()));
+            lines.addAll(Wrap.words("  model      ", Objects.toString(page.model(), "no result")));
         }
-        lines.addAll(Wrap.words("  calls      ", shortest.program().toString().replace("\n", "; ")));
-        lines.addAll(Wrap.words(
-                "  " + shortest.address() + " before  ", shortest.before().toString()));
-        lines.addAll(Wrap.words("  Linux      ", shortest.linux().toString()));
-        lines.addAll(Wrap.words("  model      ", Objects.toString(shortest.model(), "no result")));
         return lines;
     }
 }

@@ -11,8 +11,10 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -50,25 +52,29 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * Returns a workload for each case of a test, from the last case to the first.
+     * Returns a workload for each case of a test. The order matters, since {@link Conformance} tries further calls only
+     * after the first few starts of a test.
      *
-     * <p>The test may use {@code any} itself. The calls that replace {@code any} in a case are its <i>chosen calls</i>.
-     * Cases without a chosen call go to the front of the result. Cases with more than one are left out.
+     * <p>The test may use {@code any} itself. Its cases in which {@code any} has put no call come first, and then those
+     * in which it has put one call. Each group goes from its last case to its first. Other cases are left out.
      */
     static List<KernelWorkload> of(String name, String text) {
-        List<Program> starts = Litmus.parse(name, text).cases().stream()
-                .filter(testCase -> testCase.anyChoice().chosenCalls().size() <= 1)
-                // Cases without a chosen call sort last. The loop below reverses the order.
-                .sorted(Comparator.comparing(
-                        testCase -> testCase.anyChoice().chosenCalls().isEmpty()))
-                .map(testCase -> undisturbed(testCase.program()))
-                .distinct()
-                .toList();
+        List<Litmus.Case> cases = Litmus.parse(name, text).cases();
+        // Collect the distinct starts in the opposite order, and reverse them at the end.
+        Set<Program> starts = new LinkedHashSet<>(startsOf(cases, /* callsFromAny= */ 1));
+        starts.addAll(startsOf(cases, /* callsFromAny= */ 0));
         List<KernelWorkload> workloads = new ArrayList<>();
-        for (Program start : starts) {
-            workloads.add(0, followedByAny(name, start));
-        }
+        starts.forEach(start -> workloads.add(followedByAny(name, start)));
+        Collections.reverse(workloads);
         return workloads;
+    }
+
+    /** The programs of the cases in which this many calls stand in the place of {@code any}. */
+    private static List<Program> startsOf(List<Litmus.Case> cases, int callsFromAny) {
+        return cases.stream()
+                .filter(testCase -> testCase.anyChoice().chosenCalls().size() == callsFromAny)
+                .map(testCase -> undisturbed(testCase.program()))
+                .toList();
     }
 
     /** Returns a program without its races, signals, injected failures and {@code observe} calls. */
@@ -84,7 +90,7 @@ public final class LitmusWorkloads {
     private static KernelWorkload followedByAny(String name, Program start) {
         boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
         if (allHaveExited) {
-            return workload(name, start, List.of());
+            return scaledWorkload(name, start, List.of());
         }
         // To list the calls, append "any" to the program and parse it as a litmus test: each case has one of the calls.
         // The program's number of pages is reset first. The parser then computes it anew, and leaves room for the
@@ -94,7 +100,7 @@ public final class LitmusWorkloads {
         List<Call> calls = choices.stream()
                 .flatMap(choice -> choice.anyChoice().chosenCalls().stream())
                 .toList();
-        return workload(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
+        return scaledWorkload(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
     }
 
     private static long count(Program program, CallType type) {
@@ -105,7 +111,7 @@ public final class LitmusWorkloads {
      * Makes a workload, and converts the addresses and lengths of its calls from real pages to pages of the model. With
      * large folios, one page of the model can stand for many real pages: 256 for a THP.
      */
-    private static KernelWorkload workload(String name, Program start, List<Call> calls) {
+    private static KernelWorkload scaledWorkload(String name, Program start, List<Call> calls) {
         int scale = KernelWorkload.realPagesPerModelPage(start.setup());
         int modelPages = divideRoundingUp(start.setup().get(Arg.PAGES), scale);
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));

@@ -1,148 +1,37 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
-import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A difference between Linux and the model. {@link Conformance} has made the same system calls on both. The model
- * allows several results for the last call, but Linux's pages match none of them.
- *
- * <p>Pages are compared as lists of <i>words</i>, such as {@code writable} or {@code swap-entry}; see
- * {@link AbstractPage#words}.
- *
- * @param program the calls; the difference shows after the last call
- * @param address the first page that differs, such as {@code A0} for page 0 of process A
- * @param before that page before the call
- * @param linux that page after the call, on Linux
- * @param model that page in the closest of the model's results, or null if the model cannot finish the call
- * @param failure if Linux itself has failed, as by a crash or lost data, the title of that failure; else empty
- * @param limitsMet the known shortcomings of the model that these calls have run into
+ * A difference between Linux and the model, after {@link Conformance} has made the same system calls on both. Either
+ * their pages differ ({@link PageMismatch}), or Linux has failed ({@link LinuxFailure}).
  */
-record Mismatch(
-        Program program,
-        String address,
-        AbstractPage before,
-        AbstractPage linux,
-        @Nullable AbstractPage model,
-        String failure,
-        Set<PlanLimit> limitsMet) {
-    /**
-     * The minor flags, which are reported only if nothing else differs. After such a mismatch, the search goes on and
-     * ignores the flag.
-     */
-    static final Set<Flag> MINOR_FLAGS = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
+sealed interface Mismatch permits PageMismatch, Mismatch.LinuxFailure {
+    /** The calls. The difference shows after the last call. */
+    Program program();
 
-    /** The mismatch for a call in which Linux itself has failed, so that there are no pages to compare. */
-    static Mismatch ofFailure(Program program, String title) {
-        return new Mismatch(
-                program,
-                /* address= */ "",
-                AbstractPage.EMPTY,
-                AbstractPage.EMPTY,
-                /* model= */ null,
-                title,
-                /* limitsMet= */ Set.of());
-    }
+    /** The text by which similar mismatches are grouped. */
+    String title();
+
+    /** The known shortcomings of the model that the calls have run into, and that may explain the difference. */
+    Set<PlanLimit> limitsMet();
 
     /**
-     * Returns the mismatch between Linux's pages and the model's closest result. Results are ranked by the number of
-     * differing words, first without the {@link #MINOR_FLAGS} and then with them. The caller ensures that no result
-     * equals Linux's pages.
+     * Linux itself has failed, as by a crash or lost data, so there are no pages to compare.
      *
-     * @param addresses the names of the compared pages. Every list of pages here has this order
-     * @param results the pages after each way in which the model can end the call
+     * @param failure the title of that failure
      */
-    static Mismatch closest(
-            Program program,
-            List<String> addresses,
-            List<AbstractPage> before,
-            List<AbstractPage> linux,
-            Set<List<AbstractPage>> results,
-            Set<PlanLimit> limitsMet) {
-        if (results.isEmpty()) {
-            return new Mismatch(
-                    program,
-                    addresses.get(0),
-                    before.get(0),
-                    linux.get(0),
-                    /* model= */ null,
-                    /* failure= */ "",
-                    limitsMet);
-        }
-        Comparator<List<AbstractPage>> byMajorWords =
-                Comparator.comparingInt(result -> distance(withoutMinorFlags(linux), withoutMinorFlags(result)));
-        List<AbstractPage> closest =
-                Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
-        boolean onlyMinorFlagsDiffer = withoutMinorFlags(linux).equals(withoutMinorFlags(closest));
-        // Report the minor flags only if nothing else differs.
-        Set<Flag> ignoredFlags = onlyMinorFlagsDiffer ? Set.of() : MINOR_FLAGS;
-        // Find the first page that differs.
-        int page = 0;
-        while (linux.get(page).without(ignoredFlags).equals(closest.get(page).without(ignoredFlags))) {
-            page++;
-        }
-        return new Mismatch(
-                program,
-                addresses.get(page),
-                before.get(page),
-                linux.get(page).without(ignoredFlags),
-                closest.get(page).without(ignoredFlags),
-                /* failure= */ "",
-                limitsMet);
-    }
-
-    private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
-        return pages.stream().map(page -> page.without(MINOR_FLAGS)).toList();
-    }
-
-    /** Whether Linux's page and the model's page differ in this flag. */
-    boolean differsIn(Flag flag) {
-        return model != null && model.has(flag) != linux.has(flag);
-    }
-
-    /** The number of words that only one side has, over all pages. */
-    private static int distance(List<AbstractPage> linux, List<AbstractPage> model) {
-        int words = 0;
-        for (int i = 0; i < linux.size(); i++) {
-            words += onlyIn(linux.get(i), model.get(i)).size()
-                    + onlyIn(model.get(i), linux.get(i)).size();
-        }
-        return words;
-    }
-
-    /** The words that {@code page} has and {@code other} lacks. */
-    private static List<String> onlyIn(AbstractPage page, AbstractPage other) {
-        List<String> words = new ArrayList<>(page.words());
-        words.removeAll(other.words());
-        return words;
-    }
-
-    /**
-     * The text by which similar mismatches are grouped. It names the call, the PTE and folio before the call, and the
-     * words that only Linux has (+) or only the model has (-). An example is
-     * {@code load on swap-entry no-folio: +writable -read-only}.
-     */
-    String title() {
-        if (!failure.isEmpty()) {
+    record LinuxFailure(Program program, String failure) implements Mismatch {
+        @Override
+        public String title() {
             return "Linux fails: " + failure;
         }
-        Call call = program.calls().get(program.calls().size() - 1);
-        String subject = call.type().text() + " on " + AbstractPage.of(before.pte(), before.folio()) + ":";
-        if (model == null) {
-            return subject + " the model cannot finish the call";
+
+        @Override
+        public Set<PlanLimit> limitsMet() {
+            return Set.of();
         }
-        StringBuilder title = new StringBuilder(subject);
-        onlyIn(linux, model).forEach(word -> title.append(" +").append(word));
-        onlyIn(model, linux).forEach(word -> title.append(" -").append(word));
-        return title.toString();
     }
 }

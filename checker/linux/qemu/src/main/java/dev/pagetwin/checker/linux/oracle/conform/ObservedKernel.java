@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
-import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -11,18 +10,12 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,22 +23,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * compares that state with the model's.
  *
  * <p>To read pages, this class appends {@code observe} calls to the test program. At each of them, our QEMU plugin
- * reads the state from the kernel's memory. The plugin can do so only while no kernel thread is at work on the pages.
- * So the programs have the setting {@link Arg#SETTLED}, which lets the kernel finish its deferred work before each
- * call.
- *
- * <p>The calls come from a {@link KernelWorkload}, and count pages of the model. A workload with large folios may be
- * <i>scaled</i>: each page of the model then stands for several real pages, such as 256 for a THP.
+ * reads the state from the kernel's memory. The plugin can do so only while no kernel thread is at work on the pages,
+ * so a reading may have to be repeated.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     /** Sleeps so that the kernel's threads can finish their work, such as I/O. */
     private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
-
-    /** Sleeps until ksmd has woken for the last time. */
-    private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
-
-    /** Clears the access flags of a process's PTEs. */
-    private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
 
     /** How many times to try reading the state, with a sleep in between. */
     private static final int TRIES_TO_READ = 3;
@@ -80,37 +63,35 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
         // The search tries many last calls after the same earlier calls. So pause before the last call: the runner
         // keeps a snapshot there, and need not repeat the earlier calls next time.
-        Program withoutLastCall = realProgram(workload, calls.subList(0, calls.size() - 1));
+        Program withoutLastCall = GuestCalls.program(workload, calls.subList(0, calls.size() - 1));
         requirePassed(runner.pauseAfter(/* earlier= */ null, withoutLastCall), calls);
-        Program program = realProgram(workload, calls);
-        Memory finalVmas = memoryAfter(Memory.initial(workload.start().setup()), calls);
-        List<Call> observations = observeCalls(workload, finalVmas);
+        Program program = GuestCalls.program(workload, calls);
+        List<Call> observations = GuestCalls.observationsAfter(workload, calls);
         for (int tries = 0; tries < TRIES_TO_READ; tries++) {
-            List<AbstractPage> pages = readPages(workload, program, observations, calls);
+            Program observing = program.followedBy(observations);
+            Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
+            // A trace numbers calls from 1.
+            int firstObservation = program.calls().size() + 1;
+            List<AbstractPage> pages = observedPages(workload, observing, trace, firstObservation);
             if (pages != null) {
                 return pages;
             }
             // Sleep to let the kernel finish its work, and try again. The failed observations have run already, so they
             // stay in the program.
             Call sleep = AWAIT_IO.with(Arg.MM, observations.get(0).mm());
-            program = program.followedBy(observations).followedBy(List.of(sleep));
+            program = observing.followedBy(List.of(sleep));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }
 
     /**
-     * Appends {@code observe} calls to a program, resumes the paused run, and returns the compared pages. Returns null
-     * if the plugin has read nothing, which happens while a thread such as khugepaged is runnable.
-     *
-     * @param calls the workload's calls, for error messages
+     * Returns the workload's compared pages from the trace of a program that ends with {@code observe} calls. Returns
+     * null if the plugin has read nothing, which happens while a thread such as khugepaged is runnable.
      */
-    private @Nullable List<AbstractPage> readPages(
-            KernelWorkload workload, Program program, List<Call> observations, List<Call> calls) {
-        Program observing = program.followedBy(observations);
-        Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
-        Map<String, AbstractPage> pages = new HashMap<>();
-        // Visit the appended observe calls. A trace numbers calls from 1.
-        for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
+    private static @Nullable List<AbstractPage> observedPages(
+            KernelWorkload workload, Program observing, Trace trace, int firstObservation) {
+        Map<String, AbstractPage> pageByAddress = new HashMap<>();
+        for (int call = firstObservation; call <= observing.calls().size(); call++) {
             GuestState state = trace.states().get(call);
             long[] descriptors = trace.pageTables(call);
             if (state == null || descriptors == null) {
@@ -119,18 +100,28 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             List<PageState> samples = PageState.of(observing, trace, call);
             // Each call has observed the pages at both ends of its range.
             for (PageState endPage : List.of(samples.get(0), samples.get(samples.size() - 1))) {
-                AbstractPage withoutDirtyBits = GuestPages.of(state, endPage, descriptors[endPage.page()]);
-                AbstractPage page = GuestPages.withDirtyBits(withoutDirtyBits, endPage, descriptors);
-                // The name of the process and the model's number of the page, such as "A0".
-                String address = Arg.MM.text(endPage.mm()) + endPage.page() / workload.realPagesPerModelPage();
-                // In a scaled workload the model has no contpte blocks, so the contiguous bit is left out.
-                boolean isContiguous = workload.realPagesPerModelPage() == 1 && endPage.has("cont");
-                pages.put(address, page.with(Flag.CONT, isContiguous));
+                AbstractPage page = abstractPage(workload, state, endPage, descriptors);
+                pageByAddress.put(addressInModel(workload, endPage), page);
             }
         }
         return workload.addresses().stream()
-                .map(address -> pages.getOrDefault(address, AbstractPage.EMPTY))
+                .map(address -> pageByAddress.getOrDefault(address, AbstractPage.EMPTY))
                 .toList();
+    }
+
+    /** Combines what the plugin, procfs and the raw PTEs ({@code descriptors}) say about a page. */
+    private static AbstractPage abstractPage(
+            KernelWorkload workload, GuestState state, PageState procfs, long[] descriptors) {
+        AbstractPage withoutDirtyBits = GuestPages.of(state, procfs, descriptors[procfs.page()]);
+        AbstractPage page = GuestPages.withDirtyBits(withoutDirtyBits, procfs, descriptors);
+        // If a page of the model stands for several real pages, as with a THP, the model has no contpte blocks.
+        boolean isContiguous = workload.realPagesPerModelPage() == 1 && procfs.has("cont");
+        return page.with(Flag.CONT, isContiguous);
+    }
+
+    /** The name of a page's process and the model's number of the page, such as "A0". */
+    private static String addressInModel(KernelWorkload workload, PageState page) {
+        return Arg.MM.text(page.mm()) + page.page() / workload.realPagesPerModelPage();
     }
 
     /** Returns the trace of a run that has passed all its calls and is now paused. Throws for any other run. */
@@ -143,77 +134,6 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             throw new Unsupported("the kernel did not pass " + calls + ": " + outcome.whyAbandoned());
         }
         return outcome.trace();
-    }
-
-    /**
-     * Returns the {@code observe} calls for all compared pages that are mapped. The plugin reads the pages at both ends
-     * of a call's range, so each call covers two compared pages.
-     */
-    private static List<Call> observeCalls(KernelWorkload workload, Memory memory) {
-        List<Call> observations = new ArrayList<>();
-        for (int mm : liveProcesses(memory)) {
-            List<Integer> mapped = workload.comparedPages().stream()
-                    .filter(va -> memory.vma(mm, va).mapped())
-                    .toList();
-            for (int i = 0; i < mapped.size(); i += 2) {
-                int first = mapped.get(i);
-                int last = mapped.get(Math.min(i + 1, mapped.size() - 1));
-                Call pair = Call.of(CallType.OBSERVE)
-                        .with(Arg.MM, mm)
-                        .with(Arg.VA, first)
-                        .with(Arg.LEN, last - first + 1);
-                observations.add(scaledUp(pair, workload));
-            }
-        }
-        return observations;
-    }
-
-    /**
-     * Translates a workload's calls into the program that the kernel runs. It has real page numbers, and further calls
-     * that make reclaim and KSM predictable.
-     */
-    private static Program realProgram(KernelWorkload workload, List<Call> calls) {
-        List<Call> real = new ArrayList<>();
-        Memory memory = Memory.initial(workload.start().setup());
-        for (Call call : calls) {
-            if (call.type() == CallType.RECLAIM) {
-                // Reclaim would skip the pages that were accessed recently.
-                liveProcesses(memory).forEach(mm -> real.add(CLEAR_YOUNG.with(Arg.MM, mm)));
-            }
-            real.add(scaledUp(call, workload));
-            memory = memoryAfter(memory, List.of(call));
-            if (call.type() == CallType.KSM) {
-                // ksmd wakes once more after it is stopped, and the plugin reads nothing while it can run.
-                real.add(AWAIT_KSMD.with(Arg.MM, call.mm()));
-            }
-        }
-        Call setup = workload.start().setup().with(Arg.PAGES, workload.pages() * workload.realPagesPerModelPage());
-        return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
-    }
-
-    /** Converts the addresses and the length of a call from the model's pages to real ones. */
-    private static Call scaledUp(Call call, KernelWorkload workload) {
-        Call real = call;
-        for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
-            real = real.with(arg, call.get(arg) * workload.realPagesPerModelPage());
-        }
-        return real;
-    }
-
-    /** The VMAs that the specification predicts after some calls. A call that it does not define changes nothing. */
-    private static Memory memoryAfter(Memory start, List<Call> calls) {
-        Memory memory = start;
-        for (Call call : calls) {
-            memory = Objects.requireNonNullElse(new Step(call).predictVmas(memory), memory);
-        }
-        return memory;
-    }
-
-    private static List<Integer> liveProcesses(Memory memory) {
-        return IntStream.range(0, Memory.PROCESSES)
-                .filter(memory::isAlive)
-                .boxed()
-                .toList();
     }
 
     @Override

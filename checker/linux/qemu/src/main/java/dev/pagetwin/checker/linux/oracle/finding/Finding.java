@@ -1,14 +1,11 @@
 package dev.pagetwin.checker.linux.oracle.finding;
 
-import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
-import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,8 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A failure of a real kernel, together with the test programs that cause it. Runs are deterministic, so these programs
- * always fail in this way on the same kernel. A {@link Runner} runs programs on one kernel: {@code tested} has the
- * patch under test, and {@code base} does not.
+ * always fail in this way on the same kernel. A {@link Runner} runs programs on one kernel.
  *
  * <p>To decide whether the patch is to blame, callers also ask whether other programs fail in the same way. They derive
  * a <i>variant</i> ({@link #withLastProgram}): a finding with other programs, whose failure is expected but not yet
@@ -32,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Finding(List<Program> earlier, Program program, Failure failure) {
     /** Pass this as the number of readings to skip the leak check. */
-    private static final int NO_LEAK_CHECK = 0;
+    static final int NO_LEAK_CHECK = 0;
 
     public Finding {
         earlier = List.copyOf(earlier);
@@ -40,19 +36,6 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     public Finding(Program program, Failure failure) {
         this(List.of(), program, failure);
-    }
-
-    /**
-     * Runs programs on both kernels, and returns the first regression: a call that the patched kernel handles worse
-     * than the base. Returns null if there is none. The calls after the regression are dropped, since they may show a
-     * bug of the base.
-     */
-    public static @Nullable Finding findRegression(Runner tested, Runner base, List<Program> earlier, Program program) {
-        Outcome patched = tested.run(earlier, program, /* profile= */ false);
-        Failure failure = Regression.needsRunOnBase(patched, /* first= */ 1)
-                ? Regression.findBetween(base.run(earlier, program, /* profile= */ false), patched)
-                : null;
-        return failure == null ? null : new Finding(earlier, program, failure).withoutCallsAfterFailure();
     }
 
     /** The earlier programs, and then this one. */
@@ -64,6 +47,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     public Signature signature() {
         return Signature.of(failure, programs());
     }
+
+    // Deriving variants.
 
     /** Returns a variant with another last program, and the same expected failure. */
     public Finding withLastProgram(Program other) {
@@ -97,50 +82,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 : withLastProgram(ProgramSlice.through(program, failure.call()));
     }
 
-    /**
-     * Looks for a new crash behind an old bug. This applies if the failure is a wrong value, such as lost data, that is
-     * followed by a crash. If the base has the wrong value but no crash, returns a finding for the crash alone.
-     * Otherwise returns null.
-     */
-    public @Nullable Finding findNewCrash(Runner tested, Runner base) {
-        // True if the failure is not itself a crash, but carries the report of a later crash.
-        boolean isFollowedByCrash = failure.includesCrash() && !failure.source().hasKernelStack();
-        if (!isFollowedByCrash) {
-            return null;
-        }
-        Finding onBase = findIn(base.run(earlier, program, /* profile= */ false));
-        if (onBase == null || onBase.failure.includesCrash()) {
-            return null;
-        }
-        // The outcome lists the wrong value first, and the crash second.
-        List<Failure> failures =
-                tested.run(earlier, program, /* profile= */ false).failures();
-        return failures.size() < 2 ? null : new Finding(earlier, program, failures.get(1));
-    }
-
     /** Returns a variant without the earlier programs. */
     public Finding withoutEarlierPrograms() {
         return new Finding(program, failure);
     }
 
-    /**
-     * Returns the number of leak readings with which to run this finding's variants. That is normally
-     * {@link Runner#FEW_LEAK_READINGS}. For a crash that belongs to no call, this method first tries a run without the
-     * leak check. If that run crashes too, the result is 0, which makes all later runs far cheaper.
-     */
-    public int leakReadingsNeededOn(Runner runner) {
-        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && isShownIn(runOn(runner, NO_LEAK_CHECK));
-        return crashesWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
-    }
-
-    private boolean isShownIn(Outcome outcome) {
-        return findIn(outcome) != null;
-    }
-
-    /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
-    private boolean isCrashWithoutCall() {
-        return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
-    }
+    // Running the programs, and looking for the failure.
 
     /**
      * Runs the programs on a kernel.
@@ -153,37 +100,6 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return needsLeakCheck
                 ? runner.runWithLeakCheck(earlier, program, leakReadings)
                 : runner.run(earlier, program, /* profile= */ false);
-    }
-
-    /**
-     * Returns the kernel instructions that the last program runs. If the expected crash comes only after the program
-     * has ended, the result also covers the kernel's deferred work. If the kernel has crashed while the file of a leak
-     * counter was read, the result covers that read too.
-     */
-    public BitSet coverageOn(Runner runner) {
-        BitSet executed = new BitSet();
-        Outcome outcome = runOn(runner, NO_LEAK_CHECK);
-        outcome.trace().addCoverageTo(executed);
-        if (isCrashWithoutCall() && !outcome.hasCrashed()) {
-            Trace deferredWork = runner.vm().settle();
-            deferredWork.addCoverageTo(executed);
-            String file = failure.counterFile();
-            if (file != null && deferredWork.end() == Trace.End.DONE) {
-                runner.vm().read(file).addCoverageTo(executed);
-            }
-        }
-        return executed;
-    }
-
-    /** The instructions that the earlier programs run. */
-    public BitSet earlierCoverageOn(Runner runner) {
-        BitSet executed = new BitSet();
-        for (int i = 0; i < earlier.size(); i++) {
-            runner.run(earlier.subList(0, i), earlier.get(i), /* profile= */ false)
-                    .trace()
-                    .addCoverageTo(executed);
-        }
-        return executed;
     }
 
     /**
@@ -206,47 +122,6 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             }
         }
         return null;
-    }
-
-    /**
-     * Whether a kernel has really fixed this failure. The fixed kernel must run the program to its end. The calls
-     * before the failure must also have the same results as on the failing kernel. Otherwise a kernel that merely
-     * refuses these calls, and so never gets to the bug, would count as fixed.
-     */
-    public boolean isFixedOn(Runner fixed, Runner failing) {
-        Outcome onFixed = fixed.run(earlier, program, /* profile= */ false);
-        Trace onFailing = failing.run(earlier, program, /* profile= */ false).trace();
-        int callsBeforeFailure =
-                failure.call() == Failure.NO_CALL ? program.calls().size() : failure.call() - 1;
-        for (int number = 1; number <= callsBeforeFailure; number++) {
-            Trace.Completion was = onFailing.completion(number);
-            Trace.Completion now = onFixed.trace().completion(number);
-            if (was != null && now != null && !endAlike(was, now)) {
-                return false;
-            }
-        }
-        // A failure that belongs to no call may come from the leak check, so that check must work on the fixed kernel.
-        return onFixed.isCompleted() && (failure.call() > Failure.NO_CALL || checksLeaksAlike(fixed, failing));
-    }
-
-    /** Whether a call has the same result in two runs, and has met an injected failure in both or in neither. */
-    private static boolean endAlike(Trace.Completion first, Trace.Completion second) {
-        return first.seen().result() == second.seen().result() && first.injected() == second.injected();
-    }
-
-    /**
-     * Whether the leak check works on the fixed kernel: it must meet no error that the failing kernel does not have
-     * too. An example is a counter that cannot be read. Such a counter never seems to grow, so the leak would seem
-     * fixed.
-     */
-    private boolean checksLeaksAlike(Runner fixed, Runner failing) {
-        List<ExecutorError> errorsOfFailing =
-                new ArrayList<>(failing.vm().bootTrace().errors());
-        // The outcomes do not matter here. Each runner collects the errors of its leak check.
-        runOn(failing, Runner.FEW_LEAK_READINGS);
-        runOn(fixed, Runner.FEW_LEAK_READINGS);
-        errorsOfFailing.addAll(failing.errorsBetweenPrograms());
-        return errorsOfFailing.containsAll(fixed.errorsBetweenPrograms());
     }
 
     /**
@@ -273,5 +148,20 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         boolean leaksAsMuch = same.failure.amount() >= failure.amount();
         boolean crashesAsWell = same.failure.includesCrash() || !failure.includesCrash();
         return leaksAsMuch && crashesAsWell;
+    }
+
+    /**
+     * Returns the number of leak readings with which to run this finding's variants. That is normally
+     * {@link Runner#FEW_LEAK_READINGS}. For a crash that belongs to no call, this method first tries a run without the
+     * leak check. If that run crashes too, the result is 0, which makes all later runs far cheaper.
+     */
+    public int leakReadingsNeededOn(Runner runner) {
+        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && findIn(runOn(runner, NO_LEAK_CHECK)) != null;
+        return crashesWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
+    }
+
+    /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
+    boolean isCrashWithoutCall() {
+        return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
     }
 }

@@ -37,15 +37,6 @@ public final class Timing {
      */
     public static final int DEFAULT_BUDGET = 30_000;
 
-    /** When all calls are shifted together: the largest change of fail-nth, in allocations. */
-    private static final int MAX_ALLOCATION_SHIFT = 3;
-
-    /** When all calls are shifted together: the largest change of a delay, in instructions. */
-    private static final int MAX_DELAY_SHIFT = 6000;
-
-    /** When all calls are shifted together: the step by which the delays change, in instructions. */
-    private static final int DELAY_SHIFT_STEP = 200;
-
     private Timing() {}
 
     /**
@@ -89,69 +80,53 @@ public final class Timing {
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long firstPhaseLimit = runner.cost() + budget;
         long secondPhaseLimit = firstPhaseLimit + budget;
-        // Each group of variants is made only when it is reached, since making one takes runs of the kernel.
+        // Making a group of variants takes runs of the kernel. So each group is a supplier, which is called only when
+        // the stream reaches it.
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
-        for (int program = finding.earlier().size(); program >= 0; program--) {
-            // CallRetiming changes only the last program of a finding. So cut the finding off after this program.
-            // withFirstProgramsOf() then appends the later programs to each variant again.
-            Finding part = finding.endingWithProgram(program);
-            for (int call = part.program().calls().size() - 1; call >= 0; call--) {
-                int index = call;
-                groups.add(() ->
-                        withOneCallRetimed(runner, part, index, firstPhaseLimit).map(finding::withFirstProgramsOf));
-            }
+        for (CallPosition position : callsFromLastToFirst(finding)) {
+            groups.add(() -> withOneCallRetimed(runner, finding, position, firstPhaseLimit));
         }
-        groups.add(() -> withAllCallsShifted(finding).takeWhile(variant -> runner.cost() < secondPhaseLimit));
+        groups.add(() -> withAllCallsShifted(runner, finding, secondPhaseLimit));
         return groups.stream().flatMap(Supplier::get);
     }
 
-    /** The variants that change only the call at {@code index}, until the runner's cost reaches a limit. */
-    private static Stream<Finding> withOneCallRetimed(Runner runner, Finding finding, int index, long costLimit) {
+    /** A call of a finding: the index of its program, and its index in that program. */
+    private record CallPosition(int program, int call) {}
+
+    private static List<CallPosition> callsFromLastToFirst(Finding finding) {
+        List<Program> programs = finding.programs();
+        List<CallPosition> positions = new ArrayList<>();
+        for (int program = programs.size() - 1; program >= 0; program--) {
+            for (int call = programs.get(program).calls().size() - 1; call >= 0; call--) {
+                positions.add(new CallPosition(program, call));
+            }
+        }
+        return positions;
+    }
+
+    /** The variants that change only one call, until the runner's cost reaches a limit. */
+    private static Stream<Finding> withOneCallRetimed(
+            Runner runner, Finding finding, CallPosition position, long costLimit) {
         if (runner.cost() >= costLimit) {
             return Stream.empty();
         }
-        CallRetiming retiming = new CallRetiming(runner, finding, index);
+        // CallRetiming changes only the last program of a finding. So cut the finding off after the call's program.
+        // withFirstProgramsOf() then appends the later programs to each variant again.
+        Finding cutOff = finding.endingWithProgram(position.program());
+        CallRetiming retiming = new CallRetiming(runner, cutOff, position.call());
         return Stream.concat(retiming.withOtherFailingAllocation(), retiming.withOtherDelay())
-                .takeWhile(variant -> runner.cost() < costLimit);
+                .takeWhile(variant -> runner.cost() < costLimit)
+                .map(finding::withFirstProgramsOf);
     }
 
-    /**
-     * The variants in which all delays shift by the same time, and all fail-nth by the same number, the smallest shifts
-     * first. A patch to code that every call runs shifts all calls in this way.
-     */
-    private static Stream<Finding> withAllCallsShifted(Finding finding) {
+    /** The variants that shift all calls of the last program together, until the runner's cost reaches a limit. */
+    private static Stream<Finding> withAllCallsShifted(Runner runner, Finding finding, long costLimit) {
         List<Call> calls = finding.program().calls();
         // With a single timed call, the first phase has already tried its other timings.
         if (calls.stream().filter(Timing::isTimed).count() < 2) {
             return Stream.empty();
         }
-        int maxAllocations = finding.program().uses(Arg.FAIL_NTH) ? MAX_ALLOCATION_SHIFT : 0;
-        int maxSteps = finding.program().uses(Arg.DELAY) ? MAX_DELAY_SHIFT / DELAY_SHIFT_STEP : 0;
-        List<Finding> variants = new ArrayList<>();
-        for (int steps : shiftsBySize(maxSteps).toArray()) {
-            for (int allocations : shiftsBySize(maxAllocations).toArray()) {
-                int delayShift = steps * DELAY_SHIFT_STEP;
-                variants.add(finding.withLastProgram(finding.program()
-                        .map(call -> shifted(call, Arg.FAIL_NTH, allocations))
-                        .map(call -> shifted(call, Arg.DELAY, delayShift))
-                        .map(call -> shifted(call, Arg.RESUME, delayShift))));
-            }
-        }
-        return variants.stream();
-    }
-
-    /** Returns 0, 1, -1, 2, -2 and so on, up to {@code max} and {@code -max}. */
-    private static IntStream shiftsBySize(int max) {
-        return IntStream.concat(IntStream.of(0), IntStream.rangeClosed(1, max).flatMap(i -> IntStream.of(i, -i)));
-    }
-
-    /**
-     * Adds {@code by} to an argument of a call, and keeps the sum within the argument's bounds. A call without that
-     * argument stays as it is.
-     */
-    private static Call shifted(Call call, Arg arg, int by) {
-        // The least value is 1, since 0 would remove the argument.
-        return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
+        return UniformShifts.of(finding).takeWhile(variant -> runner.cost() < costLimit);
     }
 
     /**

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.FindingCoverage;
+import dev.pagetwin.checker.linux.report.LikeliestLine;
 import dev.pagetwin.checker.linux.report.PatchReport;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.FailurePageStates;
@@ -129,8 +131,9 @@ final class Blame {
         Path file = test.counterexample();
         KernelCex cex = run.failureReporter().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
         FailingProgramRuns reruns = new FailingProgramRuns(pair, base);
-        CoverageReport changedCodeOfLastProgram = reruns.changedLinesOf(finding::coverageOn);
-        CoverageReport changedCodeOfEarlierPrograms = reruns.changedLinesOf(finding::earlierCoverageOn);
+        FindingCoverage instructions = new FindingCoverage(finding);
+        CoverageReport changedCodeOfLastProgram = reruns.changedLinesOf(instructions::ofLastProgram);
+        CoverageReport changedCodeOfEarlierPrograms = reruns.changedLinesOf(instructions::ofEarlierPrograms);
         // Some failures show only after earlier programs have run in the same boot. If the failing program itself runs
         // no changed code, then an earlier program has caused the damage.
         boolean blamesEarlier = !finding.earlier().isEmpty()
@@ -187,7 +190,7 @@ final class Blame {
         // A failure that has a location but no counterexample file comes from a test that the user has written.
         boolean pointsIntoUsersTest = test.location() != null && test.counterexample() == null;
         return test.isNewFailure() && !pointsIntoUsersTest
-                ? PatchReport.withLikeliestLine(
+                ? LikeliestLine.addTo(
                         test, /* rule= */ "Divergence", coverage, /* isOfBlamedPatch= */ hunk -> true)
                 : test;
     }

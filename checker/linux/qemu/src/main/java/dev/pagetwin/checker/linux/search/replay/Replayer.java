@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.PatchComparison;
 import dev.pagetwin.checker.linux.oracle.finding.RetimedReplay;
 import dev.pagetwin.checker.linux.search.translate.StepReplay;
 import dev.pagetwin.checker.linux.search.translate.Translator;
@@ -122,7 +123,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         if (unpatched == null) {
             return Regression.isShownBy(outcome, recorded.failure()) ? recorded : null;
         }
-        return Finding.findRegression(runner, unpatched, recorded.earlier(), recorded.program());
+        return new PatchComparison(runner, unpatched).findRegression(recorded.earlier(), recorded.program());
     }
 
     /**
