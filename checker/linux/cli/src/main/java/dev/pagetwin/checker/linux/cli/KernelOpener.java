@@ -24,7 +24,7 @@ record KernelOpener(
         SourceOptions sources,
         KernelOptions kernel,
         KernelCacheOptions cache,
-        LinuxOptions buildOptions,
+        TreeOptions buildOptions,
         Command command,
         RunContext context) {
     /**

@@ -53,7 +53,7 @@ final class Rerun {
         // The compiler matters only if pagetwin builds the kernel. It may also have been chosen in the environment.
         if (!given.hasMatchedOption("--kernel")) {
             String llvmOption = given.<@Nullable String>matchedOptionValue("--llvm", /* defaultValue= */ null);
-            line.append(KernelOptions.shellOption("--llvm", LinuxOptions.llvmValue(llvmOption)));
+            line.append(KernelOptions.shellOption("--llvm", TreeOptions.llvmValue(llvmOption)));
         }
         return List.of(line.toString(), "with " + Pagetwin.Version.name());
     }

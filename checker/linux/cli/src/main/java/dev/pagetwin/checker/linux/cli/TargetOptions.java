@@ -43,7 +43,7 @@ final class TargetOptions {
     private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
-    private LinuxOptions buildOptions = new LinuxOptions();
+    private TreeOptions buildOptions = new TreeOptions();
 
     /**
      * Takes the current directory as the tree if no option names a target, and rejects the options that the target
@@ -88,7 +88,7 @@ final class TargetOptions {
                     "--no-sandbox");
         }
         if (sources.treeToBuild() == null) {
-            command.rejectOptions("unless --tree builds a kernel", LinuxOptions.OPTIONS);
+            command.rejectOptions("unless --tree builds a kernel", TreeOptions.OPTIONS);
         }
     }
 

@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that only apply to a kernel built from {@code --tree}. */
-final class LinuxOptions {
+final class TreeOptions {
     /** The names of these options, for commands that must reject them. */
     static final String[] OPTIONS = {
         "--config", "--llvm", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"

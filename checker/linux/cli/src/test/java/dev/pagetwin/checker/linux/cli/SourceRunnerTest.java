@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Patches to a tag store of our own, with {@code --source} and as the first stage of a kernel check. */
 @Needs({"clang-19", "wasm-ld-19", "patch"})
 @Tag("slow")
-class SourceVerdictTest {
+class SourceRunnerTest {
     private static final String FILE = KernelSource.MTESWAP.path();
     private static final String SAVE = "record = tags;";
     private static final String HARMLESS_SAVE = "record = &tags[0];";
@@ -38,7 +38,7 @@ class SourceVerdictTest {
     private Path temp;
 
     private static String storeWith(String save) throws IOException {
-        try (InputStream in = SourceVerdictTest.class.getResourceAsStream("/source/tagstore.c")) {
+        try (InputStream in = SourceRunnerTest.class.getResourceAsStream("/source/tagstore.c")) {
             assertThat(in).isNotNull();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace(SAVE, save);
         }
