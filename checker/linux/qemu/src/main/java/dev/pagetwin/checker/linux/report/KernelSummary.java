@@ -152,7 +152,7 @@ public final class KernelSummary {
      * @param withheld whether the file shows a possible security bug, whose details the report leaves out. The notes
      *     then say how to report such a bug
      */
-    public void reportFile(Path file, boolean withheld) {
+    public void noteWrittenFile(Path file, boolean withheld) {
         note(Topic.FILE, "written to " + file);
         if (withheld) {
             Redaction.ADVICE.lines().forEach(advice -> note(Topic.FILE, advice));
@@ -160,12 +160,12 @@ public final class KernelSummary {
     }
 
     /** Adds an error about a file. The text starts with its path. */
-    public void reportFileError(String text) {
+    public void noteFileError(String text) {
         note(Topic.FILE, text);
     }
 
     /** Names the file of a failing program that was not minimised, because the run ended too early. */
-    public void reportUnshrunkFile(Path file) {
+    public void noteUnshrunkFile(Path file) {
         note(Topic.FILE, "a failure was not shrunk; written to " + file);
     }
 
@@ -214,7 +214,7 @@ public final class KernelSummary {
 
     // The patch, its behaviour changes and its coverage.
 
-    public void namePatch(String title) {
+    public void setPatchTitle(String title) {
         patch = title;
     }
 
@@ -250,7 +250,7 @@ public final class KernelSummary {
     }
 
     /** Records that the run ended before any test could start. The coverage is then unknown. */
-    public void endAtBoot() {
+    public void markEndedAtBoot() {
         hasEndedAtBoot = true;
     }
 

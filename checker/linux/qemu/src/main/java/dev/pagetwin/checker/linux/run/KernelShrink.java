@@ -99,7 +99,7 @@ public record KernelShrink(KernelRun run) {
         run.summary().add(evidence);
         if (evidence.written()) {
             run.summary().note(Topic.SHRUNK, evidence.message());
-            run.summary().reportFile(output, reporter.isWithheld(shrunk));
+            run.summary().noteWrittenFile(output, reporter.isWithheld(shrunk));
         }
     }
 }

@@ -155,7 +155,7 @@ final class LitmusRun {
         Patch changedCodeOfBase =
                 new Patch(/* changed= */ Code.NONE, /* functions= */ Code.NONE, /* old= */ Code.of(base.changedCode()));
         Campaign cacheKey = new Campaign(base, /* base= */ null, run.features(), changedCodeOfBase);
-        Store store = new Store(Directories.parent(base.image()), cacheKey, run.summary()::reportFileError);
+        Store store = new Store(Directories.parent(base.image()), cacheKey, run.summary()::noteFileError);
         return new Journal(store, engine, run.context().stop());
     }
 

@@ -141,7 +141,7 @@ final class Triage {
             Bug withStacks = RaceStacks.withStacks(bug, run.runner(), context.stop());
             run.reportBug(withStacks, String.valueOf(foundBy.get(bug.finding())));
         }
-        interimFiles.deleteAndReturnRemaining(completed).forEach(run.summary()::reportUnshrunkFile);
+        interimFiles.deleteAndReturnRemaining(completed).forEach(run.summary()::noteUnshrunkFile);
     }
 
     /** The first new bug that the file of {@code --baseline} does not accept, or null. Such a bug fails the run. */

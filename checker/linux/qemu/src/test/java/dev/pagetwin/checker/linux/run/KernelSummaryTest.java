@@ -300,7 +300,7 @@ class KernelSummaryTest {
     @CsvSource({"a patch, PASS, false", "a patch, INCONCLUSIVE, true", "'', PASS, true"})
     void onlyAPassingSeriesLeavesTheBackgroundToTheFile(String patch, Verdict verdict, boolean shown) {
         KernelSummary summary = new KernelSummary();
-        summary.namePatch(patch);
+        summary.setPatchTitle(patch);
         GuestLimitNotes.reportMissingFeatures(summary, new Capabilities("7.3", 4096, Map.of(), false));
         ExcusedFailureNotes.reportKnownBugs(
                 summary, List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));

@@ -125,7 +125,7 @@ final class CallComparer {
         comparedCalls++;
         progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
         try {
-            return withoutFlags(ignoredFlags, linux.after(workload, program.calls()));
+            return withoutFlags(ignoredFlags, linux.pagesAfter(workload, program.calls()));
         } catch (PageSource.KernelFailure failure) {
             results.addMismatch(new Mismatch.LinuxFailure(program, String.valueOf(failure.getMessage())));
             return null;

@@ -68,7 +68,7 @@ public final class GuestPages {
      * @throws Unsupported if the plugin and procfs disagree, which means that the plugin has used wrong addresses or
      *     structure offsets for this kernel
      */
-    static AbstractPage of(GuestState state, PageState procfs, long descriptor) {
+    static AbstractPage findOrThrow(GuestState state, PageState procfs, long descriptor) {
         AbstractPage page = find(state, procfs, descriptor, PAGE_SIZE);
         if (page == null) {
             throw new Unsupported(

@@ -78,7 +78,7 @@ public record KernelWorkload(
     }
 
     /** The number of virtual pages of each process in the model. */
-    int pages() {
+    int pagesPerProcess() {
         return start.setup().get(Arg.PAGES);
     }
 
@@ -87,8 +87,8 @@ public record KernelWorkload(
      * the last page of each range that a call names.
      */
     List<Integer> comparedPages() {
-        if (pages() <= FEW_PAGES) {
-            return IntStream.range(0, pages()).boxed().toList();
+        if (pagesPerProcess() <= FEW_PAGES) {
+            return IntStream.range(0, pagesPerProcess()).boxed().toList();
         }
         Set<Integer> ends = new TreeSet<>();
         for (Call call : allCalls()) {
@@ -152,8 +152,8 @@ public record KernelWorkload(
         int frames = 2 * slots;
         int granules = 1;
         boolean mapsFile = start.followedBy(calls).uses(Arg.MAP);
-        return new Bounds(processes(), pages(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
-                .withOffsets(mapsFile ? Math.min(pages(), CallPlans.MAX_FILE_PAGES) : 0)
+        return new Bounds(processes(), pagesPerProcess(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
+                .withOffsets(mapsFile ? Math.min(pagesPerProcess(), CallPlans.MAX_FILE_PAGES) : 0)
                 .withOrder(order)
                 .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);
     }

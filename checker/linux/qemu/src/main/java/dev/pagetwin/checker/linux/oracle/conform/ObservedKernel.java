@@ -60,7 +60,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      * @throws Unsupported if the run ends early without a failure, or the plugin cannot read the state
      */
     @Override
-    public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
+    public List<AbstractPage> pagesAfter(KernelWorkload workload, List<Call> calls) {
         // The search tries many last calls after the same earlier calls. So pause before the last call: the runner
         // keeps a snapshot there, and need not repeat the earlier calls next time.
         Program withoutLastCall = GuestCalls.program(workload, calls.subList(0, calls.size() - 1));
@@ -112,7 +112,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     /** Combines what the plugin, procfs and the raw PTEs ({@code descriptors}) say about a page. */
     private static AbstractPage abstractPage(
             KernelWorkload workload, GuestState state, PageState procfs, long[] descriptors) {
-        AbstractPage withoutDirtyBits = GuestPages.of(state, procfs, descriptors[procfs.page()]);
+        AbstractPage withoutDirtyBits = GuestPages.findOrThrow(state, procfs, descriptors[procfs.page()]);
         AbstractPage page = GuestPages.withDirtyBits(withoutDirtyBits, procfs, descriptors);
         // If a page of the model stands for several real pages, as with a THP, the model has no contpte blocks.
         boolean isContiguous = workload.realPagesPerModelPage() == 1 && procfs.has("cont");

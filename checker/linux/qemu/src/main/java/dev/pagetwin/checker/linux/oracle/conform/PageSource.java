@@ -14,7 +14,7 @@ public interface PageSource {
      * @throws KernelFailure if the calls fail a check
      * @throws Unsupported if the kernel's state cannot be read
      */
-    List<AbstractPage> after(KernelWorkload workload, List<Call> calls);
+    List<AbstractPage> pagesAfter(KernelWorkload workload, List<Call> calls);
 
     /** The kernel has failed one of pagetwin's checks. The message is the failure's title. */
     final class KernelFailure extends RuntimeException {

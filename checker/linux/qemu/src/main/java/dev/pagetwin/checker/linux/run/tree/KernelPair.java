@@ -93,7 +93,7 @@ record KernelPair(
         KernelRun run = session.run(vm, patched, base, command);
         if (run == null) {
             // The kernel has failed at boot, or while its features were detected.
-            session.summary().endAtBoot();
+            session.summary().markEndedAtBoot();
         }
         OverallProgress.beginStage(session.context(), BLAME_PROGRESS);
         // Copy the coverage first. Blame runs the failing programs again, and those runs must not count as coverage.

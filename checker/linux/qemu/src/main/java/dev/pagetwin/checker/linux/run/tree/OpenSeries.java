@@ -164,7 +164,7 @@ final class OpenSeries implements OpenKernel {
     }
 
     private static void describeSeries(Series series, KernelSummary summary) {
-        summary.namePatch(series.title());
+        summary.setPatchTitle(series.title());
         int patches = series.patches().size();
         String size = patches + (patches == 1 ? " patch" : " patches");
         summary.note(Topic.SERIES, patches == 0 ? "none: testing the tree itself" : series.description() + ", " + size);

@@ -197,7 +197,7 @@ class ConformanceTest {
                 .isInstanceOf(Unsupported.class)
                 .hasMessageContaining("CONFIG_DEBUG_INFO_BTF");
         GuestState nothing = new GuestState(List.of(), List.of(), List.of());
-        assertThatThrownBy(() -> GuestPages.of(nothing, new PageState(0, 0, 1, 0, 0, 1, 1, 0), 3))
+        assertThatThrownBy(() -> GuestPages.findOrThrow(nothing, new PageState(0, 0, 1, 0, 0, 1, 1, 0), 3))
                 .isInstanceOf(Unsupported.class);
     }
 
