@@ -14,31 +14,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Downloads and unpacks Debian packages without installing them, so no root is needed.
- *
- * <p>It runs the host's apt with an {@link AptConfiguration} for one suite (a Debian release) and one architecture. The
- * first query fetches the suite's package lists, and apt verifies all downloads against their signatures.
+ * Downloads and unpacks Debian packages without installing them, so no root is needed. One object serves one suite (a
+ * Debian release) and one architecture. {@link AptCommands} runs the host's apt, and {@link AptOutput} parses what it
+ * prints.
  */
 final class Apt {
-    /** The words in apt's error line if a package list is past its Valid-Until date. */
-    private static final String EXPIRED = "is expired";
-
-    static final Duration TIMEOUT = Duration.ofMinutes(15);
-
     private final Path directory;
     private final Suite suite;
-    private final Mirror mirror;
-    private final AptConfiguration configuration;
+    private final AptCommands commands;
     private final Consumer<String> progress;
-    private boolean hasPackageLists;
 
     /** Keeps apt's state in {@code directory}, and reports each download to {@code progress}. */
     Apt(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
         this.directory = directory;
         this.suite = suite;
-        this.mirror = mirror;
         this.progress = progress;
-        this.configuration = new AptConfiguration(directory, suite, architecture, mirror, progress);
+        this.commands = new AptCommands(directory, suite, architecture, mirror, progress);
     }
 
     /** A package version available from apt. */
@@ -52,15 +43,6 @@ final class Apt {
     interface Installer {
         /** @throws IOException if the package's files cannot be copied */
         void install(Path unpacked, Path to) throws IOException;
-    }
-
-    /** A suite cannot be read, because its package list is past its Valid-Until date. */
-    static final class ExpiredList extends SetupException {
-        private static final long serialVersionUID = 1L;
-
-        ExpiredList(String message) {
-            super(message);
-        }
     }
 
     static boolean isAvailable() {
@@ -86,13 +68,13 @@ final class Apt {
 
     /**
      * Downloads packages with their dependencies, and unpacks them. The directory {@code target} is then replaced with
-     * the files that the installer picks.
+     * the files that {@code picker} puts there.
      */
-    Fetched install(List<String> names, Path target, Installer installer) {
+    Fetched install(List<String> names, Path target, Installer picker) {
         List<PackageVersion> wanted = new ArrayList<>(withDependencies(names));
         // Messages name the first package of the list, so the first requested package is moved to the front.
         wanted.sort(Comparator.comparingInt(candidate -> candidate.name().equals(names.get(0)) ? 0 : 1));
-        return installExactly(wanted, target, installer);
+        return installExactly(wanted, target, picker);
     }
 
     /**
@@ -101,38 +83,28 @@ final class Apt {
      *
      * @throws SetupException if a package cannot be fetched or unpacked
      */
-    Fetched installExactly(List<PackageVersion> wanted, Path target, Installer installer) {
-        PackageVersion main = wanted.get(0);
+    Fetched installExactly(List<PackageVersion> wanted, Path target, Installer picker) {
+        String firstName = wanted.get(0).name();
         List<String> versions = wanted.stream()
                 .map(candidate -> candidate.name() + "=" + candidate.version())
                 .toList();
-        long bytes = AptOutput.totalBytes(query("apt-get -q download --print-uris", versions));
-        progress.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
+        long bytes = AptOutput.totalBytes(commands.query("apt-get -q download --print-uris", versions));
+        progress.accept("fetching " + firstName + ", " + Directories.megabytes(bytes));
         Directories.withTemporary(directory, work -> {
             Path unpacked = work.resolve("root");
-            unpack(download(versions, work), unpacked, /* scratch= */ directory);
-            Directories.replaceAtomically(target, to -> installer.install(unpacked, to));
+            unpack(commands.download(versions, work), unpacked, /* scratch= */ directory);
+            Directories.replaceAtomically(target, to -> picker.install(unpacked, to));
         });
-        String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
-        // "apt-cache madison" lists the archive of each version, such as trixie-security. suite.word() is the suite's
-        // name, such as trixie.
-        String sources = query("apt-cache madison", List.of(main.name()));
-        String archive = AptOutput.archiveName(sources, main.version(), /* fallback= */ suite.word());
-        String line = main.name() + " " + main.version() + more + " from " + archive;
-        return new Fetched(line + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
+        return new Fetched(describe(wanted) + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
     }
 
-    /**
-     * Downloads packages, each given as {@code NAME=VERSION}, into an empty directory, and returns their files. apt
-     * checks each file against the signed package lists.
-     */
-    private List<Path> download(List<String> versions, Path to) {
-        Subprocess.Result result = runApt("apt-get -q download", versions, to);
-        List<Path> packages = Directories.filesBelow(to);
-        if (!result.succeeded() || packages.size() < versions.size()) {
-            throw notFetched(result.errorLine());
-        }
-        return packages;
+    /** Returns a text of the form {@code NAME VERSION and 3 more from trixie-security}. */
+    private String describe(List<PackageVersion> packages) {
+        PackageVersion first = packages.get(0);
+        String more = packages.size() == 1 ? "" : " and " + (packages.size() - 1) + " more";
+        String archivesByVersion = commands.query("apt-cache madison", List.of(first.name()));
+        String archive = AptOutput.archiveName(archivesByVersion, first.version(), /* fallback= */ suite.word());
+        return first.name() + " " + first.version() + more + " from " + archive;
     }
 
     /** Unpacks packages into one directory without installing them. */
@@ -146,9 +118,7 @@ final class Apt {
 
     /** These packages and their transitive dependencies. */
     List<PackageVersion> withDependencies(List<String> names) {
-        fetchPackageListsOnce();
-        Subprocess.Result simulation = runApt("apt-get -q -s --no-install-recommends install", names, directory);
-        return AptOutput.installedPackages(simulation.outputOrThrow(suite.word() + ": "));
+        return AptOutput.installedPackages(commands.simulateInstall(names));
     }
 
     /**
@@ -156,22 +126,22 @@ final class Apt {
      */
     List<PackageVersion> kernelPackagesMatching(Pattern names) {
         Stream<String> kernelPackages =
-                query("apt-cache pkgnames linux-", List.of()).lines();
+                commands.query("apt-cache pkgnames linux-", List.of()).lines();
         List<String> matching = kernelPackages.filter(names.asMatchPredicate()).toList();
-        return AptOutput.shownPackages(query("apt-cache show", matching));
+        return AptOutput.shownPackages(commands.query("apt-cache show", matching));
     }
 
     /**
-     * Starts at the package {@code name}, and follows its dependencies on {@code linux-*} packages transitively. Of all
-     * these packages, returns those that match the pattern {@code names}, each in its newest version. The list is empty
-     * if {@code name} is unknown.
+     * Returns the package {@code name} and the {@code linux-*} packages on which it depends, directly or not. The
+     * result has only the packages that match {@code wantedNames}, each in its newest version. It is empty if
+     * {@code name} is unknown.
      */
-    List<PackageVersion> withKernelDependencies(String name, Pattern names) {
+    List<PackageVersion> withKernelDependencies(String name, Pattern wantedNames) {
         List<PackageVersion> found = new ArrayList<>();
         List<String> queue = new ArrayList<>(List.of(name));
         // A breadth-first search: the loop appends each new dependency to the queue, and removes nothing.
         for (int i = 0; i < queue.size(); i++) {
-            String description = query("apt-cache show --no-all-versions", List.of(queue.get(i)));
+            String description = commands.query("apt-cache show --no-all-versions", List.of(queue.get(i)));
             // The description is of the newest version of the package, and is empty if the package is unknown.
             List<PackageVersion> newest = AptOutput.shownPackages(description);
             if (!newest.isEmpty()) {
@@ -183,58 +153,7 @@ final class Apt {
                 }
             }
         }
-        found.removeIf(candidate -> !names.matcher(candidate.name()).matches());
+        found.removeIf(candidate -> !wantedNames.matcher(candidate.name()).matches());
         return found;
-    }
-
-    /**
-     * Runs an apt command that asks about packages, and returns its output. The exit status is ignored, so an unknown
-     * package gives empty output.
-     */
-    private String query(String command, List<String> packages) {
-        fetchPackageListsOnce();
-        return runApt(command, packages, directory).out();
-    }
-
-    /** Fetches the package lists once. apt verifies their signatures. */
-    private void fetchPackageListsOnce() {
-        if (hasPackageLists) {
-            return;
-        }
-        progress.accept("fetching what " + suite.word() + " has");
-        configuration.write();
-        Subprocess.Result result = runApt("apt-get -q update --error-on=any", List.of(), directory);
-        if (!result.succeeded()) {
-            String hint = result.errorLine().contains(EXPIRED) ? "; use --allow-expired to accept it" : "";
-            throw notFetched(result.errorLine() + hint);
-        }
-        hasPackageLists = true;
-    }
-
-    /** Runs an apt command with the private configuration. The packages are appended as arguments. */
-    private Subprocess.Result runApt(String command, List<String> packages, Path workingDirectory) {
-        List<String> words = new ArrayList<>(List.of(command.split(" ")));
-        words.addAll(packages);
-        return new Subprocess(words)
-                .withEnvironment("APT_CONFIG", directory.resolve("apt.conf").toString())
-                .inDirectory(workingDirectory)
-                .run(directory.resolve("log"), TIMEOUT);
-    }
-
-    /**
-     * Returns the exception for a failed download, given apt's error line. The message names the suite and the mirror.
-     */
-    private SetupException notFetched(String reason) {
-        String site = mirror.sites(configuration.sharedDirectory()).main();
-        return failure(suite.word() + " at " + site + ": cannot be fetched, ", reason);
-    }
-
-    /**
-     * Returns an exception whose message is {@code prefix} followed by apt's error line. It is an {@link ExpiredList}
-     * if that line reports an expired package list.
-     */
-    static SetupException failure(String prefix, String errorLine) {
-        String message = prefix + errorLine;
-        return errorLine.contains(EXPIRED) ? new ExpiredList(message) : new SetupException(message);
     }
 }

@@ -99,7 +99,7 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
         }
         // Copy the host's proxy settings.
         String hostSettings =
-                new Subprocess("apt-config", "dump").run(directory, Apt.TIMEOUT).out();
+                new Subprocess("apt-config", "dump").run(directory, AptCommands.TIMEOUT).out();
         hostSettings
                 .lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))

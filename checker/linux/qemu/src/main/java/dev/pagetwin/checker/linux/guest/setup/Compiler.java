@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.linux.common.host.Sandbox;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -15,10 +14,8 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * Finds, fetches and tests gcc and binutils for arm64, and compiles pagetwin's own C programs.
- *
- * <p>A fetched compiler is a set of unpacked Debian packages. Each of its tools has a <em>launcher</em>, a small shell
- * script that runs the tool with the packages' own loader and libraries. So the tools work on any distribution.
+ * Finds and tests gcc and binutils for arm64, and compiles pagetwin's own C programs. If the host has no such compiler,
+ * {@link FetchedCompiler} downloads one.
  */
 final class Compiler {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -47,16 +44,10 @@ final class Compiler {
             "$0"readelf -W --debug-dump=decodedline vmlinux | grep -q trial.c
             """;
 
-    private static final String TRIPLET = "aarch64-linux-gnu-";
+    /** The start of the name of each cross tool. */
+    static final String TRIPLET = "aarch64-linux-gnu-";
+
     static final String PROGRAM = TRIPLET + "gcc";
-    private static final List<String> BINUTILS =
-            List.of("ar", "as", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
-
-    /** Directories in Debian's compiler packages that compiling C does not need. */
-    private static final List<String> UNNEEDED_DIRECTORIES = List.of("usr/share", "usr/sbin", "usr/games");
-
-    /** Matches the files of link-time optimisation, Python scripts, and the sanitizer libraries. */
-    private static final String UNNEEDED_FILES = "lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*";
 
     private Compiler() {}
 
@@ -68,7 +59,7 @@ final class Compiler {
 
     /** The cross compilers that need no download: the fetched one, or else those on PATH. */
     static List<Path> installed(KernelCache cache) {
-        Path fetched = fetchedGccIn(cache.compilerDirectory());
+        Path fetched = FetchedCompiler.gccIn(cache.compilerDirectory());
         return Files.exists(fetched) ? List.of(fetched) : onPath();
     }
 
@@ -78,23 +69,18 @@ final class Compiler {
      * @throws SetupException if the compiler does not run
      */
     static String version(Path compiler, Path scratch) {
+        String ofCompiler = askForVersion(compiler, List.of("--version"), scratch);
+        String ofLinker = askForVersion(compiler, List.of("-nostdlib", "-o", "/dev/null", "-Wl,--version"), scratch);
         StringJoiner versions = new StringJoiner(", ");
-        // gcc runs twice: first it prints its own version, and then it makes the linker print its version.
-        for (List<String> options :
-                List.of(List.of("--version"), List.of("-nostdlib", "-o", "/dev/null", "-Wl,--version"))) {
-            List<String> command = new ArrayList<>(List.of(compiler.toString()));
-            command.addAll(options);
-            String output = new Subprocess(command)
-                    .run(scratch, TIMEOUT)
-                    .outputOrThrow(compiler + ": does not tell its version, ");
-            output.lines().findFirst().ifPresent(versions::add);
-        }
+        ofCompiler.lines().findFirst().ifPresent(versions::add);
+        ofLinker.lines().findFirst().ifPresent(versions::add);
         return versions.toString();
     }
 
-    /** The gcc that {@link #fetch} leaves in a directory. */
-    static Path fetchedGccIn(Path directory) {
-        return directory.resolve("tools").resolve(PROGRAM);
+    private static String askForVersion(Path compiler, List<String> options, Path scratch) {
+        List<String> command = new ArrayList<>(List.of(compiler.toString()));
+        command.addAll(options);
+        return new Subprocess(command).run(scratch, TIMEOUT).outputOrThrow(compiler + ": does not tell its version, ");
     }
 
     /**
@@ -139,59 +125,5 @@ final class Compiler {
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);
         });
-    }
-
-    /** Downloads and unpacks Debian's cross compiler and its dependencies. */
-    static Apt.Fetched fetch(Apt apt, Path directory) {
-        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, (unpacked, to) -> {
-            Files.move(unpacked.resolve("usr"), to.resolve("usr"));
-            pruneAndWrap(to);
-        });
-    }
-
-    /** Deletes what compiling C does not need from the unpacked packages, and writes a launcher for each tool. */
-    private static void pruneAndWrap(Path root) throws IOException {
-        for (String directory : UNNEEDED_DIRECTORIES) {
-            Directories.delete(root.resolve(directory));
-        }
-        for (Path file : Directories.filesBelow(root)) {
-            if (Directories.name(file).matches(UNNEEDED_FILES)) {
-                Files.delete(file);
-            }
-        }
-        Path tools = Files.createDirectories(root.resolve("tools"));
-        for (String tool : BINUTILS) {
-            Path program = root.resolve("usr/bin/" + TRIPLET + tool);
-            writeLauncher(root, program, /* options= */ "", tools.resolve(TRIPLET + tool));
-        }
-        // gcc itself starts cc1, collect2, as and ld, so these need launchers too. The launchers go into the directory
-        // "start", and the option -B below makes gcc look there.
-        Path start = Files.createDirectories(root.resolve("start"));
-        for (Path file : Directories.filesBelow(root.resolve("usr"))) {
-            String name = Directories.name(file).replace(TRIPLET, "");
-            if (name.matches("cc1|collect2|as|ld")) {
-                writeLauncher(root, file, /* options= */ "", start.resolve(name));
-            }
-        }
-        writeLauncher(
-                root,
-                root.resolve("usr/bin/" + TRIPLET + "gcc"),
-                " -B\"$root/start\" --sysroot=\"$root/start\"",
-                fetchedGccIn(root));
-    }
-
-    /**
-     * Writes the launcher of a program to the file {@code script}, in a subdirectory of {@code root}. The launcher sets
-     * {@code $root} from its own path, so it still works if {@code root} is moved.
-     *
-     * @param options empty, or extra arguments for the program with a leading space
-     */
-    private static void writeLauncher(Path root, Path program, String options, Path script) throws IOException {
-        BundledPrograms.writeScript(
-                script,
-                "root=\"${0%/*}/..\"",
-                "loader=\"$root/" + root.relativize(new BundledPrograms(root).loader()) + "\"",
-                "exec \"$loader\" --library-path \"${loader%/*}\" \"$root/" + root.relativize(program) + "\"" + options
-                        + " \"$@\"");
     }
 }

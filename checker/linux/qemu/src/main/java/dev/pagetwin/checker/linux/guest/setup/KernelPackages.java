@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.common.host.Checksums;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,26 +12,45 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the image, the modules and the config in the Debian packages of one kernel.
+ * Finds the three parts of a kernel in its Debian packages: the image, the modules and the config.
  *
- * <p>Older kernels are one package. Newer ones have the image in {@code linux-binary}, the modules in
- * {@code linux-modules} and the config in {@code linux-base}. The word after {@code linux-} is the package's
- * <em>kind</em>.
- *
- * <p>The user need not name every package. Given {@code linux-binary-X.deb}, this class also looks for its
- * <em>siblings</em> in the same directory, such as {@code linux-modules-X.deb}.
+ * <p>An older kernel is one package. A newer one has a package for each part, but the user need not name them all.
+ * Given {@code linux-binary-X.deb}, this class also looks for its <em>siblings</em> in the same directory, such as
+ * {@code linux-modules-X.deb}.
  */
 final class KernelPackages {
     /** Matches a package's file name up to the release: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
     private static final String KIND_PREFIX = "^linux-[a-z-]+?-(?=\\d)";
 
-    private static final Predicate<String> IMAGE = name -> name.startsWith("vmlinuz");
-    private static final Predicate<String> MODULE = name -> name.matches(".*\\.ko(\\.\\w+)?");
-    private static final Predicate<String> CONFIG = name -> name.matches("config(-\\d.*)?");
+    /** A part of a kernel. */
+    enum Part {
+        IMAGE(name -> name.startsWith("vmlinuz"), List.of("binary", "binary-unsigned")),
+        MODULES(name -> name.matches(".*\\.ko(\\.\\w+)?"), List.of("modules")),
+        CONFIG(name -> name.matches("config(-\\d.*)?"), List.of("base"));
+
+        private final Predicate<String> fileName;
+        /** The packages that have this part of a newer kernel. The kind "base" means {@code linux-base-X.deb}. */
+        private final List<String> packageKinds;
+
+        Part(Predicate<String> fileName, List<String> packageKinds) {
+            this.fileName = fileName;
+            this.packageKinds = packageKinds;
+        }
+
+        /** Finds a file of this part in a directory into which packages were unpacked. */
+        Optional<Path> findIn(Path unpacked) {
+            return Directories.filesBelow(unpacked).stream()
+                    .filter(file -> fileName.test(Directories.name(file)))
+                    .findFirst();
+        }
+
+        boolean isIn(Path unpacked) {
+            return findIn(unpacked).isPresent();
+        }
+    }
 
     private final KernelCache cache;
     /** The first package that the user has named. The names of the siblings are derived from its name. */
@@ -65,45 +83,20 @@ final class KernelPackages {
         return root;
     }
 
-    /**
-     * Copies the files that are needed to boot one of Debian's kernels into the directory {@code to}: the image, the
-     * config and a few modules.
-     *
-     * @param root the directory into which all packages of the kernel were unpacked
-     */
-    static void keepBootFiles(KernelCache cache, Path root, String release, Path to) throws IOException {
-        Path image = files(root, IMAGE)
-                .findFirst()
-                .orElseThrow(() -> new SetupException(release + ": its packages have no image"));
-        Files.write(to.resolve("Image"), ImageFile.read(image));
-        Path modules = Stream.of("usr/lib/modules/", "lib/modules/")
-                .map(place -> root.resolve(place + release))
-                .filter(Files::isDirectory)
-                .findFirst()
-                .orElseThrow(() -> new SetupException(release + ": its packages have no modules"));
-        new Modules(modules, release, cache.xz(), cache.scratch())
-                .copyNeededTo(Files.createDirectories(to.resolve("lib/modules/" + release)));
-        Optional<Path> config = files(root, CONFIG).findFirst();
-        if (config.isPresent()) {
-            Files.copy(config.get(), to.resolve("config"));
-        }
-        Files.writeString(to.resolve("release"), release + "\n");
-    }
-
     Path image() {
-        Path root = findPackageWith(IMAGE, /* siblingKinds...= */ "binary", "binary-unsigned");
+        Path root = directoryWith(Part.IMAGE);
         if (root == null) {
-            throw missing("kernel image", /* kind= */ "binary");
+            throw missing(Part.IMAGE, "kernel image");
         }
-        return files(root, IMAGE).findFirst().orElseThrow();
+        return Part.IMAGE.findIn(root).orElseThrow();
     }
 
     /** The directory below which the modules are. Null if the kernel is a single package without modules. */
     @Nullable
     Path modules() {
-        Path root = findPackageWith(MODULE, /* siblingKinds...= */ "modules");
+        Path root = directoryWith(Part.MODULES);
         if (root == null && !isSinglePackage()) {
-            throw missing("modules", /* kind= */ "modules");
+            throw missing(Part.MODULES, "modules");
         }
         return root;
     }
@@ -111,18 +104,17 @@ final class KernelPackages {
     /** The kernel's config file, or null if no package has one. */
     @Nullable
     Path config() {
-        Path root = findPackageWith(CONFIG, /* siblingKinds...= */ "base");
-        return root == null ? null : files(root, CONFIG).findFirst().orElseThrow();
+        Path root = directoryWith(Part.CONFIG);
+        return root == null ? null : Part.CONFIG.findIn(root).orElseThrow();
     }
 
     /**
-     * Finds the package that contains a file whose name passes {@code fileName}. Returns the directory in which that
-     * package is unpacked, or null if there is no such package. The packages that are already unpacked are tried first,
-     * and then the siblings of the given kinds.
+     * Returns the directory of the unpacked package that has a part, or null if no package has it. The packages that
+     * are already unpacked are tried first, and then the siblings.
      */
-    private @Nullable Path findPackageWith(Predicate<String> fileName, String... siblingKinds) {
+    private @Nullable Path directoryWith(Part part) {
         List<Path> matching = directoryByPackage.entrySet().stream()
-                .filter(entry -> has(entry.getValue(), fileName))
+                .filter(entry -> part.isIn(entry.getValue()))
                 .<Path>map(Map.Entry::getKey)
                 .toList();
         if (matching.size() > 1) {
@@ -130,10 +122,15 @@ final class KernelPackages {
                     + "; give one image and its modules");
         }
         List<Path> candidates = new ArrayList<>(matching);
-        Stream.of(siblingKinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);
+        for (String kind : part.packageKinds) {
+            Path sibling = sibling(kind);
+            if (Files.isRegularFile(sibling)) {
+                candidates.add(sibling);
+            }
+        }
         for (Path archive : candidates) {
             Path root = directoryByPackage.computeIfAbsent(archive, unused -> unpack(cache, archive));
-            if (has(root, fileName)) {
+            if (part.isIn(root)) {
                 return root;
             }
         }
@@ -142,7 +139,7 @@ final class KernelPackages {
 
     /** Whether one package holds both the image and the config, as with older kernels. */
     private boolean isSinglePackage() {
-        return directoryByPackage.values().stream().anyMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG));
+        return directoryByPackage.values().stream().anyMatch(root -> Part.IMAGE.isIn(root) && Part.CONFIG.isIn(root));
     }
 
     private Path sibling(String kind) {
@@ -150,21 +147,12 @@ final class KernelPackages {
                 Directories.name(firstPackage).replaceFirst(KIND_PREFIX, "linux-" + kind + "-"));
     }
 
-    /**
-     * The error for a part of the kernel that was not found. {@code kind} is the kind of package that usually has it.
-     */
-    private SetupException missing(String part, String kind) {
+    /** The error for a part that was not found. It names the package that usually has the part. */
+    private SetupException missing(Part part, String description) {
+        String kind = part.packageKinds.get(0);
         Path sibling = sibling(kind);
-        return new SetupException(firstPackage + ": has no " + part + "; give "
+        return new SetupException(firstPackage + ": has no " + description + "; give "
                 + (Files.exists(sibling) ? "the linux-" + kind + " package" : sibling.getFileName() + " beside it or")
                 + " as another --kernel");
-    }
-
-    private static boolean has(Path root, Predicate<String> name) {
-        return files(root, name).findAny().isPresent();
-    }
-
-    private static Stream<Path> files(Path root, Predicate<String> name) {
-        return Directories.filesBelow(root).stream().filter(file -> name.test(Directories.name(file)));
     }
 }

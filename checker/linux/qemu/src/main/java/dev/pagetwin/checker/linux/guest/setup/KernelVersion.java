@@ -86,7 +86,7 @@ record KernelVersion(String version, String pageSizeSuffix) {
             List<Apt.PackageVersion> listed;
             try {
                 listed = packages.apply(suite);
-            } catch (Apt.ExpiredList e) {
+            } catch (AptCommands.ExpiredList e) {
                 expired.put(suite, e);
                 continue;
             }

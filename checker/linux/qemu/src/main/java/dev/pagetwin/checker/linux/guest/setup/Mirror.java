@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,9 +28,6 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
     /** A file below {@code /usr/share} in which Ubuntu names Debian's default mirror. */
     private static final String DEFAULT_MIRROR_FILE = "python-apt/templates/Debian.info";
 
-    private static final String CODENAME = "bullseye|bookworm|trixie|forky|duke|sid";
-    private static final String SUITE = "(" + CODENAME + "|(old|un)*stable|testing)";
-
     /** The URLs of the main archive and of security updates. */
     record Sites(String main, String security) {
         static Sites at(String url) {
@@ -51,42 +46,14 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
         if (url != null) {
             return Sites.at(url);
         }
-        // With --no-release-info, apt answers even if "apt-get update" has never run.
-        String targets = new Subprocess(
-                        hostApt(), "indextargets", "--no-release-info", "--format", "$(RELEASE) $(COMPONENT) $(SITE)")
-                .run(scratch, Duration.ofMinutes(1))
-                .out();
-        return sitesIn(targets).orElseGet(() -> defaultSites(scratch));
+        return AptSources.ofHost(scratch).debianSites().orElseGet(() -> defaultSites(scratch));
     }
 
-    /**
-     * Finds Debian's archives among the host's apt sources, given as lines of {@code SUITE COMPONENT URL}. Third-party
-     * repositories reuse Debian's suite names, so the name alone proves little. The method looks for these lines, the
-     * most reliable first:
-     *
-     * <ol>
-     *   <li>a Debian suite with {@code -updates}, such as {@code bookworm-updates};
-     *   <li>a Debian suite at a URL whose path is {@code /debian};
-     *   <li>any line with a Debian codename.
-     * </ol>
-     */
-    static Optional<Sites> sitesIn(String targets) {
-        // Rule 1 may fail although the host has an "-updates" suite, such as Ubuntu's noble-updates. Then the host runs
-        // another distribution, and rules 2 and 3 would find only third-party repositories. So they get no lines.
-        boolean hasUpdatesSuite =
-                firstUrlMatching(targets, "\\S+-updates main .*").isPresent();
-        String fallbackTargets = hasUpdatesSuite ? "" : targets;
-        return firstUrlMatching(targets, SUITE + "-updates main .*")
-                .or(() -> firstUrlMatching(fallbackTargets, SUITE + " main \\w+://[^/]+/debian"))
-                .or(() -> firstUrlMatching(fallbackTargets, "(" + CODENAME + ") main .*"))
-                .map(main -> new Sites(
-                        main,
-                        firstUrlMatching(targets, SUITE + "-security main .*").orElse(main + "-security")));
-    }
-
+    /** Looks up Debian's default mirror, for a host whose apt sources name none. */
     private Sites defaultSites(Path scratch) {
         try {
-            return Files.readAllLines(hostFile(DEFAULT_MIRROR_FILE, "python-apt-common", scratch)).stream()
+            Path file = fileOfHostPackage(DEFAULT_MIRROR_FILE, "python-apt-common", scratch);
+            return Files.readAllLines(file).stream()
                     .filter(line -> line.matches("BaseURI: \\S+/debian/?"))
                     .map(line -> Sites.at(line.split(" ")[1]))
                     .findFirst()
@@ -103,7 +70,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
     Path keys(Path scratch) {
         return Files.isReadable(keyring)
                 ? keyring
-                : hostFile("keyrings/" + KEYRING.getFileName(), KEYRING_PACKAGE, scratch);
+                : fileOfHostPackage("keyrings/" + KEYRING.getFileName(), KEYRING_PACKAGE, scratch);
     }
 
     /**
@@ -112,7 +79,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
      *
      * @param file the file's path below {@code /usr/share}
      */
-    private Path hostFile(String file, String packageName, Path scratch) {
+    private Path fileOfHostPackage(String file, String packageName, Path scratch) {
         // The keyring is in /usr/share/keyrings, so this is /usr/share/FILE. A test can move both to another root.
         Path installed = Directories.parent(keyring).resolveSibling(file);
         if (Files.isReadable(installed)) {
@@ -121,7 +88,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
         Path root = scratch.resolve(packageName);
         if (!Files.exists(root)) {
             Directories.replaceAtomically(root, to -> {
-                Subprocess.Result result = new Subprocess(hostApt(), "-q", "download", packageName)
+                Subprocess.Result result = new Subprocess(AptSources.hostAptGet(), "-q", "download", packageName)
                         .inDirectory(to)
                         .run(scratch, Duration.ofMinutes(5));
                 if (!result.succeeded()) {
@@ -132,17 +99,5 @@ public record Mirror(@Nullable String url, Path keyring, boolean allowExpired) {
             });
         }
         return root.resolve("usr/share").resolve(file);
-    }
-
-    private static String hostApt() {
-        return HostPackages.findOnPath(List.of("apt-get")).get(0).toString();
-    }
-
-    /** The URL in the first line that matches the pattern. */
-    private static Optional<String> firstUrlMatching(String targets, String pattern) {
-        return targets.lines()
-                .filter(line -> line.matches(pattern))
-                .map(line -> line.split(" ", 3)[2])
-                .findFirst();
     }
 }

@@ -26,6 +26,14 @@ import java.util.regex.Pattern;
 record Modules(Path root, String release, Path xz, Path scratch) {
     private static final Pattern NEEDED = Pattern.compile("zram|loop|brd|lz4|lzo|lzo_rle|zsmalloc|ext4|crc32c_generic");
 
+    /** Copies the needed modules and their dependencies to a directory, and decompresses them there. */
+    void copyNeededTo(Path to) throws IOException {
+        Map<String, Path> uncopied = byModuleName(candidates(root));
+        for (String name : neededAmong(uncopied)) {
+            copyWithDependencies(name, uncopied, to);
+        }
+    }
+
     /** Lists the files that may be modules. A build tree is large, so its modules are looked up in modules.order. */
     private static List<Path> candidates(Path root) {
         Path order = root.resolve("modules.order");
@@ -41,65 +49,37 @@ record Modules(Path root, String release, Path xz, Path scratch) {
                 .toList();
     }
 
-    /** Copies the needed modules and their dependencies to a directory, and decompresses them there. */
-    void copyNeededTo(Path to) throws IOException {
-        // The load order is not needed here. The work is done by the lambda, which runs for each selected module.
-        selectInLoadOrder(candidates(root), original -> {
-            Path copy = copyAndDecompress(original, to);
-            checkRelease(original, copy);
-            return copy;
-        });
-    }
-
-    /** Throws unless the decompressed copy of a module was built for this release. The message names the original. */
-    private void checkRelease(Path original, Path copy) {
-        String magic = modinfoField(Directories.readBytes(copy), "vermagic");
-        if (!magic.isEmpty() && !magic.startsWith(release + " ")) {
-            throw new SetupException(
-                    original + ": found a module of " + magic.replaceFirst(" .*", "") + ", expected one of " + release);
-        }
-    }
-
-    /** Lists the needed modules in a directory that {@link #copyNeededTo} has filled, each after its dependencies. */
-    static List<Path> loadOrder(Path directory) throws IOException {
-        return selectInLoadOrder(Directories.filesBelow(directory), file -> file);
-    }
-
-    /** Turns a module's file, which may be compressed, into a plain .ko file whose dependencies can be read. */
-    private interface Unpacker {
-        /** @throws IOException if the module cannot be decompressed */
-        Path unpack(Path module) throws IOException;
-    }
-
-    /** Picks the needed modules and their dependencies from some files, and returns them unpacked, in load order. */
-    private static List<Path> selectInLoadOrder(List<Path> files, Unpacker unpacker) throws IOException {
-        Map<String, Path> unvisited = new TreeMap<>();
-        // Index the files by module name: "lzo-rle.ko.xz" is the module "lzo_rle".
-        files.stream()
-                .filter(file -> Directories.name(file).indexOf(".ko") > 0)
-                .forEach(file ->
-                        unvisited.put(Directories.name(file).split("\\.ko")[0].replace('-', '_'), file));
-        return dependenciesFirst(
-                unvisited.keySet().stream().filter(NEEDED.asMatchPredicate()).toList(), unvisited, unpacker);
-    }
-
-    /**
-     * Unpacks the named modules, and lists each after its dependencies.
-     *
-     * @param unvisited the files by module name. Each module is removed when it is visited, so it is listed only once
-     */
-    private static List<Path> dependenciesFirst(List<String> names, Map<String, Path> unvisited, Unpacker unpacker)
-            throws IOException {
-        List<Path> order = new ArrayList<>();
-        for (String name : names) {
-            Path file = unvisited.remove(name.replace('-', '_'));
-            if (file != null) {
-                Path module = unpacker.unpack(file);
-                order.addAll(dependenciesFirst(depends(Files.readAllBytes(module)), unvisited, unpacker));
-                order.add(module);
+    /** Indexes files by module name. The file {@code lzo-rle.ko.xz} is the module {@code lzo_rle}. */
+    private static Map<String, Path> byModuleName(List<Path> files) {
+        Map<String, Path> modules = new TreeMap<>();
+        for (Path file : files) {
+            String fileName = Directories.name(file);
+            if (fileName.indexOf(".ko") > 0) {
+                modules.put(withUnderscores(fileName.split("\\.ko")[0]), file);
             }
         }
-        return order;
+        return modules;
+    }
+
+    private static String withUnderscores(String name) {
+        return name.replace('-', '_');
+    }
+
+    private static List<String> neededAmong(Map<String, Path> modules) {
+        return modules.keySet().stream().filter(NEEDED.asMatchPredicate()).toList();
+    }
+
+    /** Does nothing unless the module is in {@code uncopied}. Removes each module that it copies from that map. */
+    private void copyWithDependencies(String name, Map<String, Path> uncopied, Path to) throws IOException {
+        Path original = uncopied.remove(withUnderscores(name));
+        if (original == null) {
+            return;
+        }
+        Path copy = copyAndDecompress(original, to);
+        checkRelease(original, copy);
+        for (String dependency : depends(Files.readAllBytes(copy))) {
+            copyWithDependencies(dependency, uncopied, to);
+        }
     }
 
     private Path copyAndDecompress(Path file, Path to) throws IOException {
@@ -117,6 +97,34 @@ record Modules(Path root, String release, Path xz, Path scratch) {
                 .run(scratch, Duration.ofMinutes(1))
                 .outputOrThrow(file + ": cannot be unpacked, ");
         return directory.resolve(name.substring(0, name.length() - ".xz".length()));
+    }
+
+    /** Throws unless the decompressed copy of a module was built for this release. The message names the original. */
+    private void checkRelease(Path original, Path copy) {
+        String magic = modinfoField(Directories.readBytes(copy), "vermagic");
+        if (!magic.isEmpty() && !magic.startsWith(release + " ")) {
+            throw new SetupException(
+                    original + ": found a module of " + magic.replaceFirst(" .*", "") + ", expected one of " + release);
+        }
+    }
+
+    /** Lists the needed modules in a directory that {@link #copyNeededTo} has filled, each after its dependencies. */
+    static List<Path> loadOrder(Path directory) throws IOException {
+        Map<String, Path> unlisted = byModuleName(Directories.filesBelow(directory));
+        return dependenciesFirst(neededAmong(unlisted), unlisted);
+    }
+
+    /** Lists the named modules, each after its dependencies. Removes them from {@code unlisted}, to avoid repeats. */
+    private static List<Path> dependenciesFirst(List<String> names, Map<String, Path> unlisted) throws IOException {
+        List<Path> order = new ArrayList<>();
+        for (String name : names) {
+            Path module = unlisted.remove(withUnderscores(name));
+            if (module != null) {
+                order.addAll(dependenciesFirst(depends(Files.readAllBytes(module)), unlisted));
+                order.add(module);
+            }
+        }
+        return order;
     }
 
     /** The dependencies in a module's modinfo; empty if it lists none. */

@@ -9,7 +9,6 @@ import dev.pagetwin.checker.linux.guest.vm.ToolVersions;
 import dev.pagetwin.checker.linux.guest.vm.VmHost;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -18,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Provides the tools that {@link Setup} needs on the host: QEMU, a cross compiler for arm64, and bubblewrap, which
- * sandboxes the other two. Each tool is looked up on first use, in the cache or on PATH, and must pass a
- * <em>trial</em>: a short test run. If no working tool is found, it is fetched from Debian.
+ * sandboxes the other two. On first use of a tool, {@link ToolFinder} finds or downloads a copy that passes its
+ * <em>trial</em>, a short test run. This class supplies the trials, and remembers the results.
  *
  * <p>This class also compiles pagetwin's two C programs: the QEMU plugin, and the <em>executor</em>, which is the
  * guest's init process.
@@ -29,12 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class QemuAndCompilers {
     private final KernelCache cache;
     private final DebianDownloads downloads;
-    private final Consumer<String> log;
-    /** Tells whether the run should end, as after Ctrl-C. */
-    private final Stop stop;
-
-    /** Whether tools on PATH may be used. */
-    private boolean usesPath = true;
+    private final ToolFinder finder;
 
     /** The clang and lld that build kernels; null to build with gcc. */
     private @Nullable Llvm llvm;
@@ -48,8 +42,7 @@ final class QemuAndCompilers {
     QemuAndCompilers(KernelCache cache, DebianDownloads downloads, Consumer<String> log, Stop stop) {
         this.cache = cache;
         this.downloads = downloads;
-        this.log = log;
-        this.stop = stop;
+        this.finder = new ToolFinder(cache, downloads, log, stop);
     }
 
     void turnSandboxOff() {
@@ -62,7 +55,7 @@ final class QemuAndCompilers {
     }
 
     void ignorePath() {
-        usesPath = false;
+        finder.ignorePath();
     }
 
     /** Whether the sandbox has already passed its trial, or is turned off. */
@@ -76,16 +69,15 @@ final class QemuAndCompilers {
             return sandbox;
         }
         Path directory = cache.bubblewrapDirectory();
+        Path cached = directory.resolve(Bubblewrap.PROGRAM);
+        Function<Path, Sandbox> trial = program -> Bubblewrap.trial(program, cache.scratch());
+        Supplier<Apt.Fetched> fetch = () -> Bubblewrap.fetch(downloads.hostApt(), directory);
         try {
-            sandbox = findOrFetch(
-                    "sandbox",
-                    directory.resolve(Bubblewrap.PROGRAM),
-                    HostPackages.findOnPath(List.of(Bubblewrap.PROGRAM)),
-                    program -> Bubblewrap.trial(program, cache.scratch()),
-                    () -> Bubblewrap.fetch(downloads.hostApt(), directory));
+            List<Path> onPath = HostPackages.findOnPath(List.of(Bubblewrap.PROGRAM));
+            sandbox = finder.findOrFetch("sandbox", cached, onPath, trial, fetch);
             return sandbox;
         } catch (SetupException e) {
-            if (!isInterruptedOrDiskFull()) {
+            if (!finder.isInterruptedOrDiskFull()) {
                 // Delete the fetched bubblewrap. Otherwise later runs would prefer it to one that the user installs.
                 Bubblewrap.discard(directory);
             }
@@ -103,12 +95,11 @@ final class QemuAndCompilers {
             // blame, and another QEMU would be fetched in vain.
             sandbox();
             GuestProgram.Binary plugin = plugin();
-            qemuHost = findOrFetch(
-                    "QEMU",
-                    cache.qemuDirectory().resolve(Qemu.PROGRAM),
-                    HostPackages.findOnPath(List.of(Qemu.PROGRAM)),
-                    program -> tryQemu(program, plugin),
-                    () -> Qemu.fetch(downloads.hostApt(), cache.qemuDirectory()));
+            Path cached = cache.qemuDirectory().resolve(Qemu.PROGRAM);
+            List<Path> onPath = HostPackages.findOnPath(List.of(Qemu.PROGRAM));
+            Function<Path, VmHost> trial = program -> tryQemu(program, plugin);
+            Supplier<Apt.Fetched> fetch = () -> Qemu.fetch(downloads.hostApt(), cache.qemuDirectory());
+            qemuHost = finder.findOrFetch("QEMU", cached, onPath, trial, fetch);
         }
         return qemuHost;
     }
@@ -136,12 +127,10 @@ final class QemuAndCompilers {
             // As for QEMU, get the sandbox first, so that its failure is not blamed on the compiler.
             sandbox();
             Path directory = cache.compilerDirectory();
-            Toolchain gnu = findOrFetch(
-                    "compiler",
-                    Compiler.fetchedGccIn(directory),
-                    Compiler.onPath(),
-                    gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
-                    () -> Compiler.fetch(downloads.hostApt(), directory));
+            Path cached = FetchedCompiler.gccIn(directory);
+            Function<Path, Toolchain> trial = gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch());
+            Supplier<Apt.Fetched> fetch = () -> FetchedCompiler.fetch(downloads.hostApt(), directory);
+            Toolchain gnu = finder.findOrFetch("compiler", cached, Compiler.onPath(), trial, fetch);
             toolchain = llvm == null ? gnu : llvm.combinedWith(gnu, cache.scratch());
         }
         return toolchain;
@@ -153,7 +142,7 @@ final class QemuAndCompilers {
         if (binary == null) {
             // A cached executor is reused if the first of these compilers has built it. If PATH is ignored, that must
             // be the cross gcc in the cache, which crossGcc() fetches if necessary.
-            List<Path> compilers = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
+            List<Path> compilers = finder.usesPath() ? Compiler.installed(cache) : List.of(crossGcc());
             binary = GuestProgram.executor(cache).cachedOrCompiled(compilers, this::crossGcc);
             executor = binary;
         }
@@ -173,51 +162,6 @@ final class QemuAndCompilers {
     private static Path hostCompiler() {
         MissingPrograms.requireNone(HostPackages.missing(List.of("cc")));
         return HostPackages.findOnPath(List.of("cc")).get(0);
-    }
-
-    /**
-     * Finds a working tool, and returns the result of its trial. If the cache has a copy of the tool, only that copy is
-     * tried: either the user has chosen it, or an earlier run found no working program on PATH. Otherwise the programs
-     * on PATH are tried. If no candidate passes, the tool is fetched.
-     *
-     * @param name the tool's name in the log
-     * @param trial tests a candidate, and throws {@link SetupException} if it does not work
-     * @param fetch downloads the tool to {@code cached}
-     */
-    private <T> T findOrFetch(
-            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
-        List<Path> candidates = new ArrayList<>();
-        if (Files.exists(cached)) {
-            candidates.add(cached);
-        } else if (usesPath) {
-            candidates.addAll(onPath);
-        }
-        for (Path program : candidates) {
-            try {
-                return trial.apply(program);
-            } catch (SetupException e) {
-                if (isInterruptedOrDiskFull()) {
-                    throw e;
-                }
-                log.accept(name + ": passing over " + e.getMessage());
-            }
-        }
-        // Without apt nothing can be fetched, so tell the user that PATH has no working program. If the user has asked
-        // to ignore PATH, that would not help, and fetch.get() below reports the missing apt instead.
-        if (usesPath && !Apt.isAvailable()) {
-            String program = Directories.name(cached);
-            throw new SetupException(
-                    candidates.isEmpty()
-                            ? HostPackages.advice(List.of(program))
-                            : "found no working " + program + ", and no apt to fetch another");
-        }
-        downloads.report(name, fetch.get());
-        return trial.apply(cached);
-    }
-
-    /** After Ctrl-C or on a full disk every trial fails, which says nothing about the program. */
-    private boolean isInterruptedOrDiskFull() {
-        return stop.shouldStop() || DiskSpace.shortage(cache.root()).isPresent();
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.linux.common.host.Checksums;
 import java.io.IOException;
@@ -8,8 +9,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Fetches Debian's ("stock") kernels, their sources and a C library for the guest, on behalf of {@link Setup}. The
@@ -47,15 +50,40 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         String name = wanted.name(imagePackage.version());
         // The image, the modules and the config may be in separate packages.
         List<Apt.PackageVersion> parts = apt.withKernelDependencies(imagePackage.name(), wanted.partPackageNames());
-        Apt.Installer keepBootFiles = (unpacked, destination) -> {
+        Apt.Installer picker = (unpacked, destination) -> {
             String release = imagePackage.name().substring("linux-image-".length());
-            KernelPackages.keepBootFiles(cache, unpacked, release, destination);
+            keepBootFiles(unpacked, release, destination);
             Checksums.record(destination);
             // This marker file lets a later run find the kernel that "newest" stood for, even offline.
             Files.createFile(destination.resolve(requestedName));
         };
-        downloads.report("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), keepBootFiles));
+        downloads.report("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), picker));
         return cache.kernel(name);
+    }
+
+    /**
+     * Copies the files that are needed to boot one of Debian's kernels into the directory {@code to}: the image, the
+     * config and a few modules.
+     *
+     * @param root the directory into which all packages of the kernel were unpacked
+     */
+    private void keepBootFiles(Path root, String release, Path to) throws IOException {
+        Path image = KernelPackages.Part.IMAGE
+                .findIn(root)
+                .orElseThrow(() -> new SetupException(release + ": its packages have no image"));
+        Files.write(to.resolve("Image"), ImageFile.read(image));
+        Path modules = Stream.of("usr/lib/modules/", "lib/modules/")
+                .map(place -> root.resolve(place + release))
+                .filter(Files::isDirectory)
+                .findFirst()
+                .orElseThrow(() -> new SetupException(release + ": its packages have no modules"));
+        new Modules(modules, release, cache.xz(), cache.scratch())
+                .copyNeededTo(Files.createDirectories(to.resolve("lib/modules/" + release)));
+        Optional<Path> config = KernelPackages.Part.CONFIG.findIn(root);
+        if (config.isPresent()) {
+            Files.copy(config.get(), to.resolve("config"));
+        }
+        Files.writeString(to.resolve("release"), release + "\n");
     }
 
     /**

@@ -169,64 +169,66 @@ final class Guest implements AutoCloseable {
      */
     Trace exchange(byte[] request, Trace trace) {
         send(request);
-        // A watchdog: unless the future is completed with true in time, QEMU is killed, which ends the read.
-        CompletableFuture<Boolean> answeredInTime = new CompletableFuture<>();
         Duration limit = trace == bootTrace ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
-        answeredInTime
-                .completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS)
-                .thenAccept(inTime -> {
-                    if (!inTime) {
-                        sandbox.kill(qemu);
-                    }
-                });
+        // Killing QEMU closes the pipe, so the read ends with an IOException.
+        AnswerTimer timer = AnswerTimer.start(limit, () -> sandbox.kill(qemu));
         try {
-            receive(trace, answeredInTime);
+            receiveAnswer(trace, timer);
         } catch (IOException e) {
-            throw describeExit(answeredInTime, limit);
+            throw awaitExitAndExplain(timer);
         } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
             close();
             throw new GuestException("the guest sent garbage, expected a message of the executor");
         } finally {
-            answeredInTime.complete(true);
+            timer.cancel();
         }
         return trace;
     }
 
-    /** Reads messages until one ends the request. Completing {@code answeredInTime} turns the watchdog off. */
-    private void receive(Trace trace, CompletableFuture<Boolean> answeredInTime) throws IOException {
-        Protocol.Message type;
-        boolean requestEnded;
+    /** Reads messages until one ends the request, and then reads the console output. */
+    private void receiveAnswer(Trace trace, AnswerTimer timer) throws IOException {
+        Protocol.Message last;
         do {
-            ByteBuffer header = readBytes(HEADER_BYTES);
-            type = MESSAGES[header.getInt()];
-            int call = header.getInt();
-            int payloadBytes = Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES);
-            ByteBuffer payload = readBytes(payloadBytes);
-            switch (type) {
-                // The executor waits for the next request.
-                case READY -> pageSize = payload.getInt();
-                // This QEMU cannot take snapshots.
-                case LACKING ->
-                    missingForSnapshots =
-                            StandardCharsets.US_ASCII.decode(payload).toString();
-                case STOPPED -> {
-                    // Turns the watchdog off, since the user may spend any time in gdb.
-                    answeredInTime.complete(true);
-                    onWaitForGdb.run();
-                }
-                default -> trace.add(type, call, payload);
-            }
-            // RESET means that the machine has reset itself, as it does after a panic.
-            stalledOrPanicked = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
-            // STEP means that the test program has paused between two calls.
-            requestEnded = stalledOrPanicked || type == Protocol.Message.READY || type == Protocol.Message.STEP;
-        } while (!requestEnded);
+            last = receiveMessage(trace, timer);
+        } while (!endsRequest(last));
+        stalledOrPanicked = last == Protocol.Message.STALL || last == Protocol.Message.RESET;
         // trace.add() has already recorded how the request ended. Keep that, and add the console output.
         trace.finish(trace.end(), console.awaitOutputOfRequest());
-        if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
+        if (last == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();
             throw new GuestException("the guest reset itself without a panic");
         }
+    }
+
+    private static boolean endsRequest(Protocol.Message type) {
+        return switch (type) {
+            case READY -> true; // the executor waits for the next request
+            case STEP -> true; // the test program has paused between two calls
+            case STALL -> true; // the kernel makes no progress
+            case RESET -> true; // the machine has reset itself, as it does after a panic
+            default -> false;
+        };
+    }
+
+    /** Reads and handles one message, and returns its type. */
+    private Protocol.Message receiveMessage(Trace trace, AnswerTimer timer) throws IOException {
+        ByteBuffer header = readBytes(HEADER_BYTES);
+        Protocol.Message type = MESSAGES[header.getInt()];
+        int call = header.getInt();
+        int payloadBytes = Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES);
+        ByteBuffer payload = readBytes(payloadBytes);
+        switch (type) {
+            case READY -> pageSize = payload.getInt();
+            case LACKING ->
+                missingForSnapshots = StandardCharsets.US_ASCII.decode(payload).toString();
+            case STOPPED -> {
+                // The user may spend any time in gdb.
+                timer.cancel();
+                onWaitForGdb.run();
+            }
+            default -> trace.add(type, call, payload);
+        }
+        return type;
     }
 
     private ByteBuffer readBytes(int size) throws IOException {
@@ -236,13 +238,12 @@ final class Guest implements AutoCloseable {
     }
 
     /** Waits for a QEMU that has closed its output, and describes how it ended. */
-    private GuestException describeExit(CompletableFuture<Boolean> answeredInTime, Duration limit) {
+    private GuestException awaitExitAndExplain(AnswerTimer timer) {
         int code = qemu.onExit().join().exitValue();
         String text = console.awaitOutputOfRequest();
         close();
-        boolean timedOut = !answeredInTime.getNow(/* valueIfAbsent= */ true);
-        if (timedOut) {
-            return new GuestException("QEMU did not answer for " + limit.toMinutes() + " minutes");
+        if (timer.hasExpired()) {
+            return new GuestException("QEMU did not answer for " + timer.limit.toMinutes() + " minutes");
         }
         String ending = code > KILLED_BY_SIGNAL
                 ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
@@ -256,5 +257,36 @@ final class Guest implements AutoCloseable {
     public void close() {
         closed = true;
         sandbox.kill(qemu);
+    }
+
+    /** Runs an action when a time limit has passed, unless the timer is cancelled first. */
+    private static final class AnswerTimer {
+        private final Duration limit;
+        /** Becomes true when the limit passes, or false when the timer is cancelled. Only the first result counts. */
+        private final CompletableFuture<Boolean> expired = new CompletableFuture<>();
+
+        private AnswerTimer(Duration limit) {
+            this.limit = limit;
+        }
+
+        static AnswerTimer start(Duration limit, Runnable onExpiry) {
+            AnswerTimer timer = new AnswerTimer(limit);
+            timer.expired
+                    .completeOnTimeout(true, limit.toSeconds(), TimeUnit.SECONDS)
+                    .thenAccept(hasExpired -> {
+                        if (hasExpired) {
+                            onExpiry.run();
+                        }
+                    });
+            return timer;
+        }
+
+        void cancel() {
+            expired.complete(false);
+        }
+
+        boolean hasExpired() {
+            return expired.getNow(/* valueIfAbsent= */ false);
+        }
     }
 }

@@ -45,9 +45,7 @@ public record Layout(Map<String, Long> values) {
                 + " PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT"
                 + " FOLIO_MAPPING FOLIO_ORDER FOLIO_ENTIRE_MAPCOUNT FOLIO_SWAP MAPPING_ANON PIN_BIAS PG_HEAD PG_LRU"
                 + " PG_DIRTY PG_SWAPBACKED PG_SWAPCACHE PG_EXCLUSIVE PG_TAGGED PG_TAG_LOCK"),
-        /**
-         * Needs the first group of names, and either the second (for {@code swap_map}) or the third (Linux 7's table).
-         */
+        /** The first alternative is for kernels with {@code swap_map}, and the second for Linux 7's swap table. */
         SWAP_SLOTS(
                 "SWAP_INFO SWAP_TYPES SWAP_SLOTS SWAP_TYPE_SHIFT PTE_TYPE_SHIFT PTE_TYPE_BITS PTE_OFFSET_SHIFT"
                         + " PTE_OFFSET_BITS PTE_EXCLUSIVE",
@@ -55,25 +53,21 @@ public record Layout(Map<String, Long> values) {
                 "CLUSTERS CLUSTER_BYTES CLUSTER_TABLE CLUSTER_SLOTS TABLE_COUNT_SHIFT TABLE_COUNT_MAX SHMEM_SWAPLIST"),
         SAVED_TAGS("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
 
-        /** The groups of names, as the constructor describes them. */
-        private final List<List<String>> groups;
+        private final List<String> required;
+        /** Groups of names for different kernel versions. If there are any, one group must be complete. */
+        private final List<List<String>> alternatives;
 
-        /**
-         * Each argument is a group of names, separated by spaces. All names of the first group are required. Any
-         * further groups are alternatives for different kernel versions, and the layout must have all names of one of
-         * them.
-         */
-        Part(String... groups) {
-            this.groups =
-                    Stream.of(groups).map(names -> List.of(names.split(" "))).toList();
+        /** Each argument is a group of names, separated by spaces. */
+        Part(String required, String... alternatives) {
+            this.required = List.of(required.split(" "));
+            this.alternatives = Stream.of(alternatives)
+                    .map(names -> List.of(names.split(" ")))
+                    .toList();
         }
 
-        private List<String> requiredNames() {
-            return groups.get(0);
-        }
-
-        private List<List<String>> alternativeGroups() {
-            return groups.subList(1, groups.size());
+        /** The required group, followed by the alternatives. */
+        private List<List<String>> groups() {
+            return Stream.concat(Stream.of(required), alternatives.stream()).toList();
         }
     }
 
@@ -91,20 +85,22 @@ public record Layout(Map<String, Long> values) {
         return new Layout(values);
     }
 
-    /**
-     * Returns the names that this layout lacks for reading a part and all earlier parts. Among alternative groups of
-     * names, the group with the fewest missing names is chosen.
-     */
+    /** Returns the names that this layout lacks for reading a part and all earlier parts. */
     public List<String> missing(Part part) {
         List<String> missing = new ArrayList<>();
         for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {
-            missing.addAll(missingAmong(needed.requiredNames()));
-            needed.alternativeGroups().stream()
-                    .map(this::missingAmong)
-                    .min(Comparator.comparingInt(List::size))
-                    .ifPresent(missing::addAll);
+            missing.addAll(missingAmong(needed.required));
+            missing.addAll(missingInBestAlternative(needed));
         }
         return missing;
+    }
+
+    /** Returns the missing names of the alternative that lacks the fewest. Empty if the part has no alternatives. */
+    private List<String> missingInBestAlternative(Part part) {
+        return part.alternatives.stream()
+                .map(this::missingAmong)
+                .min(Comparator.comparingInt(List::size))
+                .orElse(List.of());
     }
 
     /** The missing names that prevent the plugin from recording a {@link Footprint}. */
@@ -118,10 +114,19 @@ public record Layout(Map<String, Long> values) {
 
     /** Returns all names, in the order of their values in {@link #argument}. */
     static Stream<String> names() {
-        return Stream.concat(
-                        Stream.of(Part.values()).flatMap(part -> part.groups.stream()),
-                        Stream.of(FOOTPRINT_NAMES, List.of(POISON, ALLOCATOR_HOOK)))
-                .flatMap(List::stream);
+        List<String> names = new ArrayList<>();
+        for (Part part : Part.values()) {
+            part.groups().forEach(names::addAll);
+        }
+        names.addAll(namesOutsideParts());
+        return names.stream();
+    }
+
+    private static List<String> namesOutsideParts() {
+        List<String> names = new ArrayList<>(FOOTPRINT_NAMES);
+        names.add(POISON);
+        names.add(ALLOCATOR_HOOK);
+        return names;
     }
 
     /**
@@ -131,13 +136,20 @@ public record Layout(Map<String, Long> values) {
     String argument() {
         StringJoiner argument = new StringJoiner(":");
         for (Part part : Part.values()) {
-            for (List<String> group : part.groups) {
+            for (List<String> group : part.groups()) {
                 boolean usable = missing(part).isEmpty() && missingAmong(group).isEmpty();
-                group.forEach(name -> argument.add(Long.toHexString(usable ? values.getOrDefault(name, 0L) : 0)));
+                for (String name : group) {
+                    argument.add(usable ? hexOrZero(name) : "0");
+                }
             }
         }
-        Stream.concat(FOOTPRINT_NAMES.stream(), Stream.of(POISON, ALLOCATOR_HOOK))
-                .forEach(name -> argument.add(Long.toHexString(values.getOrDefault(name, 0L))));
+        for (String name : namesOutsideParts()) {
+            argument.add(hexOrZero(name));
+        }
         return argument.toString();
+    }
+
+    private String hexOrZero(String name) {
+        return Long.toHexString(values.getOrDefault(name, 0L));
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.checker.linux.guest.vm.Protocol.Event;
 import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.MmuEvent;
 import java.nio.ByteBuffer;
@@ -10,22 +9,42 @@ import java.util.stream.IntStream;
  * Decodes what pagetwin's QEMU plugin reports about a kernel's work on page tables and TLBs. Each {@code struct event}
  * becomes an {@link MmuEvent}, which the specification can check. A message of the plugin holds an array of these
  * structs, so the methods take the message and the byte offset {@code at} of one event.
- *
- * <p>{@link Event} describes the types of event. The meaning of the fields {@code was}, {@code now} and {@code atomic}
- * depends on the type, and their names fit only STORE, a store to a page table:
- *
- * <pre>
- * type         was              now                             atomic
- * STORE        the old entry    the new entry                   the store has also read the old entry
- * PLACEHOLDER  -                the new entry, which is invalid -
- * TLBI, DSB    the instruction  its operand                     -
- * REVOKE       -                the length in bytes             read access is revoked, not only write access
- * RETURN       -                0 if the system call succeeded  -
- * RECYCLE      -                log2 of the number of frames    -
- * TAG_FILL     -                -                               a whole page's tags are initialised or restored
- * </pre>
  */
 final class MmuEventDecoder {
+    /** The types of {@code struct event}. Each is sent as its ordinal. */
+    enum Event {
+        /** A page table entry was changed. */
+        STORE,
+        /** An invalid PTE was set to another invalid value, such as a swap entry. */
+        PLACEHOLDER,
+        /** A TLB invalidation instruction. */
+        TLBI,
+        /** A data synchronisation barrier, which waits for earlier TLBIs. */
+        DSB,
+        /** A system call such as munmap or mprotect is about to revoke access to a range. */
+        REVOKE,
+        /** A thread has returned to user space. */
+        RETURN,
+        /** No thread could run. */
+        IDLE,
+        /** A page frame was cleared, or a page was copied into it. */
+        FILL,
+        /** MTE tags of a page frame were written. */
+        TAG_FILL,
+        /** An instruction that orders earlier stores before later ones: a DMB or a store-release. */
+        ORDER,
+        /**
+         * A frame was mapped by a page table entry without the dirty bit, and the frame's folio is not dirty either.
+         */
+        CLEAN_FOLIO,
+        /** A thread has dropped a spinlock. */
+        UNLOCK,
+        /** Page frames went to or came from the page allocator. */
+        RECYCLE,
+        /** An address space has ended. */
+        END
+    }
+
     // The byte offsets of the fields of struct event. Its type is at offset 0.
     private static final int SHIFT_OFFSET = 1;
     private static final int CPU_OFFSET = 2;
@@ -48,37 +67,40 @@ final class MmuEventDecoder {
     private MmuEventDecoder() {}
 
     static MmuEvent decode(ByteBuffer bytes, int at) {
-        // The log2 of the page size.
-        int pageBits = bytes.get(at + PAGE_BITS_OFFSET);
+        int pageBits = bytes.get(at + PAGE_BITS_OFFSET); // log2 of the page size
+        int shift = bytes.get(at + SHIFT_OFFSET); // log2 of the bytes that the page table entry covers
         int cpu = bytes.get(at + CPU_OFFSET);
         int asid = (int) bytes.getLong(at + ASID_OFFSET);
         long thread = bytes.getLong(at + THREAD_OFFSET);
         // The number of a virtual page, or of a frame for the events that concern frames.
         long page = bytes.getLong(at + ADDRESS_OFFSET) >>> pageBits;
+        // The names of these three fields fit only a STORE. Each other case names what it finds in them.
         long was = bytes.getLong(at + WAS_OFFSET);
         long now = bytes.getLong(at + NOW_OFFSET);
         boolean atomic = bytes.get(at + ATOMIC_OFFSET) != 0;
-        // The log2 of the bytes that the page table entry covers.
-        int shift = bytes.get(at + SHIFT_OFFSET);
         return switch (TYPES[bytes.get(at)]) {
-            case STORE ->
-                new MmuEvent.Stored(
+            case STORE -> {
+                boolean alsoReadOldEntry = atomic;
+                byte maskOfCpusThatRanAddressSpace = bytes.get(at + CPUS_OFFSET);
+                yield new MmuEvent.Stored(
                         entry(asid, page, pageBits, shift),
                         Arm64Decoder.descriptor(was, pageBits, shift),
                         Arm64Decoder.descriptor(now, pageBits, shift),
-                        atomic,
-                        // One bit for each CPU that has run this address space.
-                        bytes.get(at + CPUS_OFFSET),
+                        alsoReadOldEntry,
+                        maskOfCpusThatRanAddressSpace,
                         thread);
-            // An invalid PTE has changed to another invalid value, such as a swap entry.
-            case PLACEHOLDER ->
-                new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), /* set= */ now != 0, thread);
+            }
+            case PLACEHOLDER -> {
+                long newEntry = now;
+                yield new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), /* set= */ newEntry != 0, thread);
+            }
             case TLBI -> Arm64Decoder.tlbi(/* instruction= */ (int) was, /* operand= */ now, pageBits, cpu);
             case DSB -> Arm64Decoder.dsb(/* instruction= */ (int) was, cpu);
-            // A system call such as munmap or mprotect is about to revoke access to a range.
             case REVOKE -> {
-                long end = page + pagesRoundedUp(now, pageBits);
-                yield new MmuEvent.Revoking(asid, page, end, /* reads= */ atomic, thread);
+                long lengthInBytes = now;
+                boolean alsoRevokesReads = atomic;
+                long end = page + pagesRoundedUp(lengthInBytes, pageBits);
+                yield new MmuEvent.Revoking(asid, page, end, alsoRevokesReads, thread);
             }
             case RETURN -> new MmuEvent.Returned(asid, thread, /* succeeded= */ now == 0);
             case ORDER -> new MmuEvent.Ordered();
@@ -87,8 +109,10 @@ final class MmuEventDecoder {
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);
-            // Frames went to or came from the page allocator.
-            case RECYCLE -> new MmuEvent.Recycled(page, /* frames= */ 1L << now);
+            case RECYCLE -> {
+                long order = now;
+                yield new MmuEvent.Recycled(page, /* frames= */ 1L << order);
+            }
             case TAG_FILL -> new MmuEvent.TagsFilled(page, /* wholePage= */ atomic, thread);
         };
     }

@@ -14,13 +14,130 @@ import java.nio.ByteOrder;
  *       {@link #HYPERCALL} instruction.
  * </ul>
  *
- * <p>This class has the constants and the types of requests and messages. {@link ProtocolHeader} turns them into
- * {@code protocol.h} for the two C programs, and declares the structs that the comments below name. Each enum constant
- * is sent as its ordinal, and all numbers are little-endian.
+ * <p>A <em>test program</em> is a list of calls, which are system calls or memory accesses. Call 0 is the setup, which
+ * configures the guest. To run one, Java sends {@link Request#RUN}. For each call it gets a {@link Message#RESULT}, and
+ * further reports such as {@link Message#COVERAGE}. The answer ends with {@link Message#READY}.
+ *
+ * <p>{@link ProtocolHeader} turns this class into {@code protocol.h} for the two C programs, and declares the structs
+ * that the comments below name. Each enum constant is sent as its ordinal, and all numbers are little-endian.
  */
 public final class Protocol {
-    // Test programs. A test program is a list of calls, which are system calls or memory accesses. Call 0 is the setup,
-    // which configures the guest. A program can pause between two calls, and be continued later.
+    /**
+     * What Java asks of the guest. Below, "the argument" means the field {@code argument} of {@code struct request}.
+     */
+    enum Request {
+        /** Runs a test program, or continues a paused one. The argument is the number of the call to pause before. */
+        RUN,
+        /** Lets the kernel finish deferred work. See {@link Vm#settle}. */
+        SETTLE,
+        /** Reads a file. */
+        READ,
+        /**
+         * Overwrites recently freed pages, so that a later use of their old contents shows. If the argument is 1, their
+         * tags are overwritten too.
+         */
+        SCRIBBLE,
+        /**
+         * Appends to a file, or makes a directory. The argument is the number of bytes to append. These bytes follow
+         * the request.
+         */
+        WRITE,
+        /** Starts a user's program: an ordinary executable instead of a test program. See {@link Vm#execute}. */
+        EXECUTE,
+        /** Lets the user's program run a little further. See {@link Vm#proceed}. */
+        PROCEED,
+        /** Saves the {@link Snapshot} that the argument names. There is no answer. */
+        SAVE,
+        /**
+         * Restores a {@link Snapshot}, without an answer. After a panic or a stall, this is the only request allowed.
+         */
+        RESTORE,
+        /**
+         * Installs {@link Hooks} for the next request. A hook is an action that the plugin takes when the kernel
+         * reaches a given instruction. There is no answer.
+         */
+        HOOKS
+    }
+
+    /** The two snapshots of the guest that the plugin keeps. */
+    enum Snapshot {
+        /** The state after the boot. */
+        INITIAL,
+        /** The state that {@link Vm#save} has saved last. */
+        POINT
+    }
+
+    /**
+     * The types of messages from the executor to the plugin, and from the plugin to Java. On the way to Java, a message
+     * consists of its type, the index of its call, the size of its payload, and the payload. {@link TraceContents}
+     * decodes the payloads.
+     */
+    enum Message {
+        /** The executor waits for a request. Carries the page size. */
+        READY,
+        /** The executor asks the plugin for a {@link Setting}. */
+        FETCH_SETTING,
+        /** The kernel has refused a setting. */
+        REFUSED_SETTING,
+        /**
+         * The executor is between two steps of a test program. A step is one call, together with any calls that race
+         * with it in other threads. Java gets this message only if the program pauses there.
+         */
+        STEP,
+        /** The executor asks the plugin for a call of the program. */
+        FETCH,
+        /** The executor tells the plugin that a call begins, and on which addresses. */
+        BEGIN,
+        /** What a call has read from one page, or the fault that it took. */
+        ACCESS,
+        /** A call has returned: a {@link Trace.Completion}. */
+        RESULT,
+        /** The page table entries of the memory that the test program works on, after a step. */
+        PAGE_TABLES,
+        /** The states of the pages that an {@code observe} call has looked at. */
+        PAGE_STATES,
+        /** The instructions, TLB invalidations and page faults of a call: a {@link Trace.Cost}. */
+        COST,
+        /** A moment in a call at which a racing call could start: a {@link Trace.Point}. */
+        POINT,
+        /** The moment at which a CPU first took an interrupt during a call. */
+        INTERRUPT,
+        /** A {@link Footprint}: the kernel memory that a call has accessed. */
+        FOOTPRINT,
+        /** A piece of a file that was read, or of a program's output. */
+        TEXT,
+        /** Blocks of kernel code that have run. */
+        COVERAGE,
+        /** Operations on page tables and TLBs; see {@link MmuEventDecoder}. */
+        EVENTS,
+        /**
+         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the plugin could
+         * not read them, because the kernel was still changing user memory.
+         */
+        STATE,
+        /** A number of instructions that the guest has run, which Java adds to the total of the trace. */
+        WORK,
+        /** A process of the program has ended early. Carries its wait status. */
+        DIED,
+        /** The kernel makes no progress. Carries its stack. */
+        STALL,
+        /** The machine has reset itself, as it does after a panic. */
+        RESET,
+        /** This QEMU cannot take snapshots. Carries the name of the missing feature. */
+        LACKING,
+        /** The plugin has installed the fast paths of {@code fastpath.c}, which speed up QEMU. */
+        FAST_PATHS,
+        /** The sequence number of a record of the kernel log, and its text so far. */
+        LOG,
+        /** The kernel stack of a call at the moment when a racing call begins: a {@link Hooks.InterruptedStack}. */
+        ENTRY,
+        /** The guest waits for gdb. */
+        STOPPED,
+        /** An operation that the executor needs for its own work has failed: an {@link ExecutorError}. */
+        ERROR
+    }
+
+    // Test programs.
 
     /** The maximum number of calls in a test program, including its setup. */
     public static final int MAX_CALLS = 4096;
@@ -102,7 +219,8 @@ public final class Protocol {
     /** The bytes for the line that a setting writes. The text of a {@code struct error} has the same size. */
     static final int SETTING_LINE_SIZE = 800;
 
-    // A user's program: an ordinary executable that runs in the guest in place of a test program.
+    // A user's program: an ordinary executable that runs in the guest in place of a test program. The constants call it
+    // the "command".
 
     /**
      * The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed
@@ -123,158 +241,6 @@ public final class Protocol {
 
     /** The guest time that a user's program may take. */
     public static final int COMMAND_SECONDS = 300;
-
-    /**
-     * What Java asks of the guest. Below, "the argument" means the field {@code argument} of {@code struct request}.
-     */
-    enum Request {
-        /** Runs a test program, or continues a paused one. The argument is the number of the call to pause before. */
-        RUN,
-        /** Lets the kernel finish deferred work. See {@link Vm#settle}. */
-        SETTLE,
-        /** Reads a file. */
-        READ,
-        /**
-         * Overwrites recently freed pages, so that a later use of their old contents shows. If the argument is 1, their
-         * tags are overwritten too.
-         */
-        SCRIBBLE,
-        /**
-         * Appends to a file, or makes a directory. The argument is the number of bytes to append. These bytes follow
-         * the request.
-         */
-        WRITE,
-        /** Starts the user's program. See {@link Vm#execute}. */
-        EXECUTE,
-        /** Lets the user's program run a little further. See {@link Vm#proceed}. */
-        PROCEED,
-        /** Saves the {@link Snapshot} that the argument names. There is no answer. */
-        SAVE,
-        /**
-         * Restores a {@link Snapshot}, without an answer. After a panic or a stall, this is the only request allowed.
-         */
-        RESTORE,
-        /**
-         * Installs {@link Hooks} for the next request. A hook is an action that the plugin takes when the kernel
-         * reaches a given instruction. There is no answer.
-         */
-        HOOKS
-    }
-
-    /** The two snapshots of the guest that the plugin keeps. */
-    enum Snapshot {
-        /** The state after the boot. */
-        INITIAL,
-        /** The state that {@link Vm#save} has saved last. */
-        POINT
-    }
-
-    /**
-     * The types of messages from the executor to the plugin, and from the plugin to Java. On the way to Java, a message
-     * consists of its type, the index of its call, the size of its payload, and the payload. {@link TraceContents}
-     * decodes the payloads.
-     */
-    enum Message {
-        /** The executor waits for a request. Carries the page size. */
-        READY,
-        /** The executor asks the plugin for a {@link Setting}. */
-        FETCH_SETTING,
-        /** The kernel has refused a setting. */
-        REFUSED_SETTING,
-        /**
-         * The executor is between two steps of a test program. A step is one call, together with any calls that race
-         * with it in other threads. Java gets this message only if the program pauses there.
-         */
-        STEP,
-        /** The executor asks the plugin for a call of the program. */
-        FETCH,
-        /** The executor tells the plugin that a call begins, and on which addresses. */
-        BEGIN,
-        /** What a call has read from one page, or the fault that it took. */
-        ACCESS,
-        /** A call has returned: a {@link Trace.Completion}. */
-        RESULT,
-        /** The page table entries of the memory that the test program works on, after a step. */
-        PAGE_TABLES,
-        /** The states of the pages that an {@code observe} call has looked at. */
-        PAGE_STATES,
-        /** The instructions, TLB invalidations and page faults of a call: a {@link Trace.Cost}. */
-        COST,
-        /** A moment in a call at which a racing call could start: a {@link Trace.Point}. */
-        POINT,
-        /** The moment at which a CPU first took an interrupt during a call. */
-        INTERRUPT,
-        /** A {@link Footprint}: the kernel memory that a call has accessed. */
-        FOOTPRINT,
-        /** A piece of a file that was read, or of a program's output. */
-        TEXT,
-        /** Blocks of kernel code that have run. */
-        COVERAGE,
-        /** Operations on page tables and TLBs; see {@link Event}. */
-        EVENTS,
-        /**
-         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the plugin could
-         * not read them, because the kernel was still changing user memory.
-         */
-        STATE,
-        /** A number of instructions that the guest has run, which Java adds to the total of the trace. */
-        WORK,
-        /** A process of the program has ended early. Carries its wait status. */
-        DIED,
-        /** The kernel makes no progress. Carries its stack. */
-        STALL,
-        /** The machine has reset itself, as it does after a panic. */
-        RESET,
-        /** This QEMU cannot take snapshots. Carries the name of the missing feature. */
-        LACKING,
-        /** The plugin has installed the fast paths of {@code fastpath.c}, which speed up QEMU. */
-        FAST_PATHS,
-        /** The sequence number of a record of the kernel log, and its text so far. */
-        LOG,
-        /** The kernel stack of a call at the moment when a racing call begins: a {@link Hooks.InterruptedStack}. */
-        ENTRY,
-        /** The guest waits for gdb. */
-        STOPPED,
-        /** An operation that the executor needs for its own work has failed: an {@link ExecutorError}. */
-        ERROR
-    }
-
-    /**
-     * The types of {@code struct event}, by which Java checks the kernel's handling of page tables and TLBs.
-     * {@link MmuEventDecoder} says which fields each type uses.
-     */
-    enum Event {
-        /** A page table entry was changed. */
-        STORE,
-        /** An invalid PTE was set to another invalid value, such as a swap entry. */
-        PLACEHOLDER,
-        /** A TLB invalidation instruction. */
-        TLBI,
-        /** A data synchronisation barrier, which waits for earlier TLBIs. */
-        DSB,
-        /** A system call such as munmap or mprotect is about to revoke access to a range. */
-        REVOKE,
-        /** A thread has returned to user space. */
-        RETURN,
-        /** No thread could run. */
-        IDLE,
-        /** A page frame was cleared, or a page was copied into it. */
-        FILL,
-        /** MTE tags of a page frame were written. */
-        TAG_FILL,
-        /** An instruction that orders earlier stores before later ones: a DMB or a store-release. */
-        ORDER,
-        /**
-         * A frame was mapped by a page table entry without the dirty bit, and the frame's folio is not dirty either.
-         */
-        CLEAN_FOLIO,
-        /** A thread has dropped a spinlock. */
-        UNLOCK,
-        /** Page frames went to or came from the page allocator. */
-        RECYCLE,
-        /** An address space has ended. */
-        END
-    }
 
     private Protocol() {}
 

@@ -166,7 +166,7 @@ final class ProtocolHeader {
         text.append(enumeration("SNAPSHOT_", Stream.of(Protocol.Snapshot.values())));
         text.append(enumeration("MESSAGE_", Stream.of(Protocol.Message.values())));
         text.append(enumeration("HOOK_", Stream.of(Hooks.Kind.values())));
-        text.append(enumeration("EVENT_", Stream.of(Protocol.Event.values())));
+        text.append(enumeration("EVENT_", Stream.of(MmuEventDecoder.Event.values())));
         // The extra constant at the end, LAYOUT_VALUES, equals the number of names.
         text.append(enumeration("LAYOUT_", Stream.concat(Layout.names(), Stream.of("VALUES"))));
         text.append(enumeration("FRAME_", Stream.of(GuestState.Flag.values())));

@@ -16,91 +16,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * it to judge the kernel and to choose further tests.
  *
  * <p>Most requests run a test program, which is a list of <em>calls</em>: system calls or memory accesses. Calls count
- * from 1, and call 0 is the setup, which configures the guest. The trace then has the result of each call, the page
- * tables, the kernel code that ran, and the console output. These reports come from the <em>executor</em>, the guest
+ * from 1, and call 0 is the setup, which configures the guest. The reports come from the <em>executor</em>, the guest
  * process that makes the calls, and from pagetwin's QEMU plugin, which watches the kernel from outside.
  *
- * <p>A program can pause between calls (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
- * results so far. Methods that say "since the last pause" cover only the new part.
+ * <p>A program can pause between calls (see {@link Vm#runTo}). Suppose that it pauses after call 3, and is then
+ * continued to call 5. The second trace has the results of all five calls. But the methods that say "since the last
+ * pause" cover only calls 4 and 5.
+ *
+ * <p>The methods are independent queries, in four groups: single calls, the kernel's state, coverage, and the request
+ * as a whole. {@link TraceContents} decodes and stores the data.
  */
 public final class Trace {
     /** The {@link #firstInterruptDelay} of a call during which no interrupt was taken. */
     public static final int NO_INTERRUPT = -1;
-
-    /** How a request ended. After a stall or a panic the guest must be reset or restored. */
-    public enum End {
-        DONE,
-        /** The program has paused between two calls, and can be continued. */
-        PAUSED,
-        /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
-        DIED,
-        /** The kernel has stopped making progress; see {@link Trace#stalledStack()}. */
-        STALLED,
-        PANICKED
-    }
-
-    /**
-     * A preemption point: a moment during a call at which a lock was dropped, or code of the patch under test ran. To
-     * test a race, pagetwin starts a second call, the <em>racing call</em>, at such a moment.
-     *
-     * @param delay the number of instructions from the start of the call to this point
-     * @param instruction the number of the patched instruction that ran here, or 0 if a lock was dropped
-     * @param context a hash of the innermost frames of the kernel stack
-     */
-    public record Point(int delay, int instruction, int context) {
-        /** Whether code of the patch ran at this point. */
-        public boolean inPatch() {
-            return instruction != 0;
-        }
-    }
-
-    /**
-     * A call that has returned.
-     *
-     * @param seen the call's result, and what it has read from memory
-     * @param start the guest's time in nanoseconds when the call began
-     * @param end the guest's time in nanoseconds when the call returned
-     * @param injected whether the kernel's fault injection ({@code fail-nth}) made something fail in this call
-     * @param detours the ways in which the executor deviated from making one plain system call, for example by retrying
-     *     or splitting it; usually empty
-     * @param hiddenError the first negative errno that the kernel returned and a detour has kept out of {@code seen}; 0
-     *     if there is none
-     */
-    public record Completion(
-            Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
-        /** Explains why the result is not simply the result of one system call. Returns null if it is. */
-        public @Nullable String describeDetours(CallType type) {
-            StringJoiner text = new StringJoiner("; ");
-            detours.forEach(detour -> text.add(detour.text()));
-            // Some types of call always consist of several system calls, so say which of them an error belongs to. The
-            // exception is NOT_MADE: the executor has skipped the call, and has made up the error itself.
-            if (type.isSeveralSystemCalls() && seen.result() < 0 && !detours.contains(Detour.NOT_MADE)) {
-                text.add("the result is the first error of several system calls");
-            }
-            if (text.length() == 0) {
-                return null;
-            }
-            String hidden = hiddenError == 0 ? "" : " (Linux returned " + Errno.text(hiddenError) + ")";
-            return type.text() + ": " + text + hidden;
-        }
-
-        /** Whether another call began during this one. */
-        public boolean overlaps(Completion later) {
-            return start < later.start && later.start < end;
-        }
-    }
-
-    /**
-     * The CPUs' work from the start of a call to its end.
-     *
-     * @param invalidations the number of TLB invalidation (TLBI) instructions
-     * @param faults the number of page faults on the pages that the call works on
-     * @param localInvalidations the number of TLBI instructions that were not broadcast to other CPUs
-     */
-    public record Cost(long instructions, long invalidations, long faults, long localInvalidations) {}
-
-    /** One outcome of a conditional branch in the code that the patch changes. */
-    public record Branch(int instruction, boolean taken) {}
 
     private final TraceContents contents = new TraceContents();
     private final @Nullable Trace beforePause;
@@ -338,4 +266,81 @@ public final class Trace {
     public List<Hooks.InterruptedStack> interruptedStacks() {
         return contents.interruptedStacks;
     }
+
+    // The types that the queries return.
+
+    /** How a request ended. After a stall or a panic the guest must be reset or restored. */
+    public enum End {
+        DONE,
+        /** The program has paused between two calls, and can be continued. */
+        PAUSED,
+        /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
+        DIED,
+        /** The kernel has stopped making progress; see {@link Trace#stalledStack()}. */
+        STALLED,
+        PANICKED
+    }
+
+    /**
+     * A preemption point: a moment during a call at which a lock was dropped, or code of the patch under test ran. To
+     * test a race, pagetwin starts a second call, the <em>racing call</em>, at such a moment.
+     *
+     * @param delay the number of instructions from the start of the call to this point
+     * @param instruction the number of the patched instruction that ran here, or 0 if a lock was dropped
+     * @param context a hash of the innermost frames of the kernel stack
+     */
+    public record Point(int delay, int instruction, int context) {
+        /** Whether code of the patch ran at this point. */
+        public boolean inPatch() {
+            return instruction != 0;
+        }
+    }
+
+    /**
+     * A call that has returned.
+     *
+     * @param seen the call's result, and what it has read from memory
+     * @param start the guest's time in nanoseconds when the call began
+     * @param end the guest's time in nanoseconds when the call returned
+     * @param injected whether the kernel's fault injection ({@code fail-nth}) made something fail in this call
+     * @param detours the ways in which the executor deviated from making one plain system call, for example by retrying
+     *     or splitting it; usually empty
+     * @param hiddenError the first negative errno that the kernel returned and a detour has kept out of {@code seen}; 0
+     *     if there is none
+     */
+    public record Completion(
+            Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
+        /** Explains why the result is not simply the result of one system call. Returns null if it is. */
+        public @Nullable String describeDetours(CallType type) {
+            StringJoiner text = new StringJoiner("; ");
+            detours.forEach(detour -> text.add(detour.text()));
+            // Some types of call always consist of several system calls, so say which of them an error belongs to. The
+            // exception is NOT_MADE: the executor has skipped the call, and has made up the error itself.
+            if (type.isSeveralSystemCalls() && seen.result() < 0 && !detours.contains(Detour.NOT_MADE)) {
+                text.add("the result is the first error of several system calls");
+            }
+            if (text.length() == 0) {
+                return null;
+            }
+            String hidden = hiddenError == 0 ? "" : " (Linux returned " + Errno.text(hiddenError) + ")";
+            return type.text() + ": " + text + hidden;
+        }
+
+        /** Whether another call began during this one. */
+        public boolean overlaps(Completion later) {
+            return start < later.start && later.start < end;
+        }
+    }
+
+    /**
+     * The CPUs' work from the start of a call to its end.
+     *
+     * @param invalidations the number of TLB invalidation (TLBI) instructions
+     * @param faults the number of page faults on the pages that the call works on
+     * @param localInvalidations the number of TLBI instructions that were not broadcast to other CPUs
+     */
+    public record Cost(long instructions, long invalidations, long faults, long localInvalidations) {}
+
+    /** One outcome of a conditional branch in the code that the patch changes. */
+    public record Branch(int instruction, boolean taken) {}
 }

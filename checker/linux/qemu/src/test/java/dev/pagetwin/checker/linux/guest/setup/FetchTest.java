@@ -49,15 +49,13 @@ class FetchTest {
     @Test
     void theDefaultMirrorIsDebiansAmongTheHostsSources() {
         String vendor = "stable main http://vendor/apt\n";
-        assertThat(
-                        Mirror.sitesIn(
-                                vendor
-                                        + "trixie main http://vendor/debian\ntrixie-updates main http://m/d\ntrixie-security main http://s/d"))
-                .contains(new Mirror.Sites("http://m/d", "http://s/d"));
-        assertThat(Mirror.sitesIn(vendor + "unstable main http://m/debian"))
+        AptSources withUpdates = new AptSources(vendor
+                + "trixie main http://vendor/debian\ntrixie-updates main http://m/d\ntrixie-security main http://s/d");
+        assertThat(withUpdates.debianSites()).contains(new Mirror.Sites("http://m/d", "http://s/d"));
+        assertThat(new AptSources(vendor + "unstable main http://m/debian").debianSites())
                 .contains(new Mirror.Sites("http://m/debian", "http://m/debian-security"));
-        assertThat(Mirror.sitesIn("stable main http://vendor/debian\nnoble-updates main http://m/ubuntu"))
-                .isEmpty();
+        AptSources ubuntu = new AptSources("stable main http://vendor/debian\nnoble-updates main http://m/ubuntu");
+        assertThat(ubuntu.debianSites()).isEmpty();
     }
 
     @Test
@@ -169,7 +167,7 @@ class FetchTest {
                 .findNewestOffer(
                         suite -> {
                             if (suite == Suite.SID) {
-                                throw Apt.failure("", errorOfSid);
+                                throw AptCommands.failure("", errorOfSid);
                             }
                             return List.of(new Apt.PackageVersion("linux-image", "7.2.1-1"));
                         },

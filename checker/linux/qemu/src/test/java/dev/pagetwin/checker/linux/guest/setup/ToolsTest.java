@@ -57,7 +57,7 @@ class ToolsTest {
     @Test
     void aCompilerThatFailsOnlyInAPipelineIsReplaced() throws IOException {
         Path real = Subprocess.findOnPath("aarch64-linux-gnu-gcc");
-        Path gcc = Compiler.fetchedGccIn(cache.compilerDirectory());
+        Path gcc = FetchedCompiler.gccIn(cache.compilerDirectory());
         for (String tool : "gcc ar ld nm objcopy objdump readelf strip addr2line".split(" ")) {
             String name = "aarch64-linux-gnu-" + tool;
             script(gcc.resolveSibling(name), "exec " + real.resolveSibling(name) + " \"$@\"");

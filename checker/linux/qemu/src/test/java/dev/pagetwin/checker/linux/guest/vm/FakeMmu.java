@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.checker.linux.guest.vm.Protocol.Event;
+import dev.pagetwin.checker.linux.guest.vm.MmuEventDecoder.Event;
 import java.util.ArrayList;
 import java.util.List;
 
