@@ -163,13 +163,13 @@ public record SearchReport(
 
     /** The search follows up a state that differs from the base with chains of further calls. Notes how many. */
     private void describeFollowUps(KernelSummary summary) {
-        DifferingStates differingStates = corpus.differingStates();
-        if (differingStates.chainCount() > 0) {
+        DifferingStates.ChainStatistics chains = corpus.differingStates().statistics();
+        if (chains.chainCount() > 0) {
             summary.note(
                     Topic.FOLLOWED,
-                    Phrases.count(differingStates.followedCount(), "state")
+                    Phrases.count(chains.followedCount(), "state")
                             + " that seemed to differ from the base, by "
-                            + ChangeText.describeChains(differingStates.chainCount(), differingStates.longestChain()));
+                            + ChangeText.describeChains(chains.chainCount(), chains.longestChain()));
         }
     }
 

@@ -99,8 +99,7 @@ public final class Corpus {
         total.replayed().addAll(result.replayed());
         // schedules() has the races between two calls that the job has run without a failure.
         result.schedules().forEach(passedRace -> statesWithPassedRace.add(passedRace.from()));
-        // Count the job's calls that were made in a state in which the two kernels differ.
-        differingStates.countFollowingCalls(result);
+        differingStates.countCallsInQueuedStates(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
             differingStates.add(difference);
             changesBehaviour |= difference.ranPatch();

@@ -231,8 +231,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * Rates a candidate; the lowest penalty comes first. The constants {@code PENALTY_*} give three of the terms. Each
-     * of the following adds 1 more:
+     * Rates a candidate; the lowest penalty comes first. The distance from the patch matters most. Among candidates at
+     * the same distance, each of the following adds 1:
      *
      * <ul>
      *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel

@@ -20,20 +20,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A priority queue of the states of memory in which the patched kernel differs from the unpatched kernel. A difference
- * is not yet a bug, so the search makes further system calls in these states to find out whether it does harm:
- *
- * <ol>
- *   <li>{@link #add} queues a state. There are far more than the search can test, so each gets a penalty, which is low
- *       if the state shows something new and is cheap to build.
- *   <li>{@link #nextTurn} gives the state with the lowest penalty a <em>turn</em>: one batch of tests. Each test makes
- *       a further call in that state, and then reads the pages back to check their contents.
- *   <li>If the pages still differ after such a call, the new state is queued too. The calls made since the kernels
- *       first differed are a <em>chain</em>.
- *   <li>{@link #endTurn} puts the state back, with a higher penalty.
- * </ol>
+ * is not yet a bug, so the search makes further system calls in these states to find out whether it does harm.
  *
  * <p>A {@link State} is described by how to reach it: a start state, such as a swapped-out folio, and a list of calls.
- * Each call is a {@link Move}.
+ * Each call is a {@link Move}. Suppose that after a fork, only the unpatched kernel has saved tags for a page:
+ *
+ * <ol>
+ *   <li>{@link #add} queues the state "swapped out; fork". There are far more states than the search can test, so each
+ *       gets a penalty, which is low if the state shows something new and is cheap to build.
+ *   <li>{@link #nextTurn} gives the state with the lowest penalty a <em>turn</em>: one batch of tests. Each test makes
+ *       a further call in that state, say mremap, and then reads the pages back to check their contents.
+ *   <li>If the pages still differ, "swapped out; fork; mremap" is queued too. The calls made since the kernels first
+ *       differed, here only the mremap, are a <em>chain</em>.
+ *   <li>{@link #endTurn} puts "swapped out; fork" back, with a higher penalty.
+ * </ol>
  */
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
@@ -46,8 +46,8 @@ public final class DifferingStates {
     private static final int PENALTY_PER_TURN = 4;
 
     /**
-     * A start state has settings such as {@code folio=pmd}. An unusual setting may hide the harm of a difference, so
-     * the penalty grows by 1 whenever this many settings have a non-default value.
+     * A start state has settings such as {@code folio=pmd}. An unusual setting may hide the harm of a difference. So
+     * every four settings that are not at their default add 1 to the penalty.
      */
     private static final int NON_DEFAULT_VALUES_PER_PENALTY = 4;
 
@@ -69,7 +69,7 @@ public final class DifferingStates {
      *
      * @param arrival the order of arrival, which breaks ties in favour of the older state
      */
-    private record Waiting(DifferingState candidate, int penalty, int arrival) {}
+    private record Waiting(DifferingState queued, int penalty, int arrival) {}
 
     /** The states that wait for a turn. */
     private final Queue<Waiting> waiting =
@@ -87,7 +87,7 @@ public final class DifferingStates {
     /** Tells how much is new about a state. */
     private final DifferenceRanker ranker = new DifferenceRanker();
 
-    /** A second queue of differing states; see {@link #nextForPagingRules}. */
+    /** The states that also wait for another kind of test; see {@link #nextForPagingRules}. */
     private final PagingCheckQueue pagingChecks = new PagingCheckQueue();
 
     /** The states that start a chain with a new kind of difference; see {@link #causes()}. */
@@ -98,13 +98,9 @@ public final class DifferingStates {
      */
     private final Map<List<String>, Set<Move>> movesChangingDifference = new HashMap<>();
 
-    /** The differing states in which at least one further call has been tested. */
-    private final Set<State> followed = new HashSet<>();
+    private final ChainStatistics statistics = new ChainStatistics();
 
-    /** The states that those further calls have led to. */
-    private final Set<State> chainEnds = new HashSet<>();
-
-    private int longestChain;
+    // Queueing states.
 
     /**
      * Queues a state whose pages differ, unless nothing about it is new. The state is queued both for a turn and for
@@ -114,14 +110,12 @@ public final class DifferingStates {
         State state = difference.after();
         // The state continues a chain if the kernels differed before its last call already.
         DifferingState previousInChain = state.moveCount() == 0 ? null : everQueued.get(state.beforeLastMove());
-        if (previousInChain != null && !previousInChain.differing.equals(difference.differing())) {
-            movesChangingDifference
-                    .computeIfAbsent(previousInChain.differing, absent -> new LinkedHashSet<>())
-                    .add(state.lastMove());
+        if (previousInChain != null) {
+            rememberIfDifferenceChanged(previousInChain, difference);
         }
         int callsInChain = previousInChain == null ? 0 : previousInChain.callsInChain + 1;
         if (callsInChain >= MAX_CHAIN_CALLS) {
-            // The state is not ranked, and gets the lowest rank.
+            // Such a state is not ranked. NEW_PAIR is the lowest rank.
             pagingChecks.add(state, Rank.NEW_PAIR);
             return;
         }
@@ -131,12 +125,21 @@ public final class DifferingStates {
             return;
         }
         pagingChecks.add(state, rank);
-        DifferingState candidate = new DifferingState(
+        DifferingState queued = new DifferingState(
                 state, difference.differing(), callsInChain, /* isNewDifference= */ rank == Rank.NEW_DIFFERENCE);
-        enqueue(candidate, penalty(difference, rank, callsInChain));
+        enqueue(queued, penalty(difference, rank, callsInChain));
         boolean startsChain = callsInChain == 0;
         if (startsChain && (rank == Rank.NEW_DIFFERENCE || rank == Rank.NEW_FACT)) {
-            causes.add(candidate);
+            causes.add(queued);
+        }
+    }
+
+    /** Records the last call of {@code now} for {@link #movesThatChanged}, if other properties differ since then. */
+    private void rememberIfDifferenceChanged(DifferingState before, PageDifference now) {
+        if (!before.differing.equals(now.differing())) {
+            movesChangingDifference
+                    .computeIfAbsent(before.differing, absent -> new LinkedHashSet<>())
+                    .add(now.after().lastMove());
         }
     }
 
@@ -145,6 +148,57 @@ public final class DifferingStates {
         int costPenalty = SearchBudget.costPenalty(difference.steps());
         int startStatePenalty = difference.after().start().nonDefaultValues().size() / NON_DEFAULT_VALUES_PER_PENALTY;
         return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + startStatePenalty;
+    }
+
+    /**
+     * Queues a state because it is the first in which a certain observable, such as a counter or a call's result,
+     * differs. The pages need not differ yet: a wrong flag of a VMA, for example, may affect them only in a later call.
+     */
+    void addFirstOfObservable(State state) {
+        enqueue(
+                new DifferingState(
+                        state, /* differing= */ List.of(), /* callsInChain= */ 0, /* isNewDifference= */ true),
+                /* penalty= */ 0);
+    }
+
+    /** Queues a state for a turn, unless it has been queued before. */
+    private void enqueue(DifferingState queued, int penalty) {
+        if (everQueued.putIfAbsent(queued.state, queued) == null) {
+            waiting.add(new Waiting(queued, penalty, everQueued.size()));
+        }
+    }
+
+    // Taking states.
+
+    /**
+     * Plans a turn for the state with the lowest penalty. {@link #endTurn} later puts the state back into the queue,
+     * with a higher penalty. A state is dropped if no call is left to make in it. A state whose pages do not differ
+     * gets only one turn.
+     *
+     * @param chooseMoves chooses the calls of a turn
+     * @return null if no differing state has a call left
+     */
+    public @Nullable Turn nextTurn(Function<DifferingState, List<Move>> chooseMoves) {
+        for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
+            DifferingState queued = next.queued;
+            List<Move> moves = chooseMoves.apply(queued);
+            if (moves.isEmpty()) {
+                continue;
+            }
+            if (!queued.differing.isEmpty()) {
+                running.put(queued.state, new Waiting(queued, next.penalty + PENALTY_PER_TURN, next.arrival));
+            }
+            return new Turn(queued.state, moves);
+        }
+        return null;
+    }
+
+    /** Puts a state back into the queue after its turn. Does nothing if it has no running turn. */
+    public void endTurn(State state) {
+        Waiting ended = running.remove(state);
+        if (ended != null) {
+            waiting.add(ended);
+        }
     }
 
     /**
@@ -160,23 +214,7 @@ public final class DifferingStates {
         return pagingChecks.size();
     }
 
-    /**
-     * Queues a state because it is the first in which a certain observable, such as a counter or a call's result,
-     * differs. The pages need not differ yet: a wrong flag of a VMA, for example, may affect them only in a later call.
-     */
-    void addFirstOfObservable(State state) {
-        enqueue(
-                new DifferingState(
-                        state, /* differing= */ List.of(), /* callsInChain= */ 0, /* isNewDifference= */ true),
-                /* penalty= */ 0);
-    }
-
-    /** Queues a state for a turn, unless it has been queued before. */
-    private void enqueue(DifferingState candidate, int penalty) {
-        if (everQueued.putIfAbsent(candidate.state, candidate) == null) {
-            waiting.add(new Waiting(candidate, penalty, everQueued.size()));
-        }
-    }
+    // What the differences have shown, as hints for planning further tests.
 
     /**
      * Returns the states in which the kernels agreed until the last call, and then differed in a new way. That call is
@@ -194,71 +232,62 @@ public final class DifferingStates {
         return movesChangingDifference.getOrDefault(differing, Set.of());
     }
 
-    /**
-     * Plans a turn for the state with the lowest penalty. {@link #endTurn} later puts the state back into the queue,
-     * with a higher penalty. A state is dropped if no call is left to make in it. A state whose pages do not differ
-     * gets only one turn.
-     *
-     * @param chooseMoves chooses the calls of a turn
-     * @return null if no differing state has a call left
-     */
-    public @Nullable Turn nextTurn(Function<DifferingState, List<Move>> chooseMoves) {
-        for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-            DifferingState candidate = next.candidate;
-            List<Move> moves = chooseMoves.apply(candidate);
-            if (moves.isEmpty()) {
-                continue;
-            }
-            if (!candidate.differing.isEmpty()) {
-                running.put(candidate.state, new Waiting(candidate, next.penalty + PENALTY_PER_TURN, next.arrival));
-            }
-            return new Turn(candidate.state, moves);
-        }
-        return null;
-    }
-
-    /** Puts a state back into the queue after its turn. Does nothing if it has no running turn. */
-    public void endTurn(State state) {
-        Waiting ended = running.remove(state);
-        if (ended != null) {
-            waiting.add(ended);
-        }
-    }
+    // Statistics for the report.
 
     /**
      * Updates the statistics with the further calls that a batch of tests has made in differing states. A call counts
      * only if the pages were read back after it, and if no failure was injected into it.
      */
-    void countFollowingCalls(JobResult result) {
+    void countCallsInQueuedStates(JobResult result) {
         for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
-            DifferingState candidate = everQueued.get(transition.from());
+            DifferingState queued = everQueued.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
-            if (candidate != null && isReadBack && transition.hasCallWithoutInjectedFailure()) {
-                followed.add(candidate.state);
-                chainEnds.add(transition.after());
-                longestChain = Math.max(longestChain, candidate.callsInChain + 1);
+            if (queued != null && isReadBack && transition.hasCallWithoutInjectedFailure()) {
+                statistics.addCall(queued, transition.after());
             }
         }
     }
 
     /** The number of differing states in which no further call has been made. */
     public long unfollowedCount() {
-        return everQueued.size() - followed.size();
+        return everQueued.size() - statistics.followedCount();
     }
 
-    /** The number of differing states in which a further call has been made. */
-    public long followedCount() {
-        return followed.size();
+    /** How many further calls were made, and in how many states. */
+    public ChainStatistics statistics() {
+        return statistics;
     }
 
-    /** The number of calls that were made in a differing state, and then read back. */
-    public long chainCount() {
-        return chainEnds.size();
-    }
+    /** Counts the further calls that were made in differing states. */
+    public static final class ChainStatistics {
+        /** The differing states in which at least one further call has been tested. */
+        private final Set<State> followed = new HashSet<>();
 
-    /** The number of calls in the longest chain. The calls that read the pages back do not count. */
-    public int longestChain() {
-        return longestChain;
+        /** The states that those further calls have led to. */
+        private final Set<State> chainEnds = new HashSet<>();
+
+        private int longestChain;
+
+        private void addCall(DifferingState before, State after) {
+            followed.add(before.state);
+            chainEnds.add(after);
+            longestChain = Math.max(longestChain, before.callsInChain + 1);
+        }
+
+        /** The number of differing states in which a further call has been made. */
+        public long followedCount() {
+            return followed.size();
+        }
+
+        /** The number of calls that were made in a differing state, and then read back. */
+        public long chainCount() {
+            return chainEnds.size();
+        }
+
+        /** The number of calls in the longest chain. The calls that read the pages back do not count. */
+        public int longestChain() {
+            return longestChain;
+        }
     }
 }

@@ -20,8 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>The programs run one after the other in the same boot, each until its processes have exited.
  *   <li>The kernel's leak counters, such as the objects in each slab cache, are read once for the whole batch.
- *   <li>If a counter has grown, or the kernel crashes after the programs have ended, {@link #findCulprits} repeats the
- *       programs to find out which of them is to blame.
+ *   <li>If a counter has grown, or the kernel crashes after the programs have ended, a {@link CulpritSearch} repeats
+ *       the programs to find out which of them is to blame.
  * </ol>
  *
  * <p>A race or an injected failure depends on exact timing, and earlier programs in the same boot disturb the timing.
@@ -47,15 +47,17 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     public void run(Worker worker) {
         List<Outcome> outcomes = runAndCheck(worker, programs);
         worker.count(Counter.CHECKED_FOR_LEAKS, outcomes.size());
-        for (JobResult.Failed failed : worker.result().failures()) {
+        hideTransitionsWithSecurityBugs(worker.result());
+    }
+
+    /** A possible security bug must stay secret. Marks its transition, so that no report names the call. */
+    private void hideTransitionsWithSecurityBugs(JobResult result) {
+        for (JobResult.Failed failed : result.failures()) {
             int index = programs.indexOf(failed.program());
             boolean hasTransition = 0 <= index && index < transitions.size();
-            // A possible security bug must stay secret. Mark its transition, so that no report names the call.
             if (hasTransition && failed.ours().stream().anyMatch(Failure::mayBeSecurityBug)) {
                 Transition privateFailure = transitions.get(index).withResult(Transition.Result.FAILED_PRIVATELY);
-                worker.result()
-                        .transitions()
-                        .add(new JobResult.TestedTransition(privateFailure, Code.NONE, /* key= */ ""));
+                result.transitions().add(new JobResult.TestedTransition(privateFailure, Code.NONE, /* key= */ ""));
             }
         }
     }
@@ -67,91 +69,111 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     public static List<Outcome> runAndCheck(Worker worker, List<Program> programs) {
         Runner runner = worker.tested().runner();
         List<Outcome> outcomes = new ArrayList<>();
+        // The programs since the last boot, without one that has crashed the kernel.
         List<Program> batch = new ArrayList<>();
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
+            Program program = programs.get(i);
             if (batch.isEmpty()) {
-                runner.reset(programs.get(i).setup());
+                runner.reset(program.setup());
             }
-            Outcome outcome = runner.runNext(programs.get(i), /* profile= */ false);
+            Outcome outcome = runner.runNext(program, /* profile= */ false);
             outcomes.add(outcome);
             worker.result().statistics().addChecks(outcome);
             worker.reportFailures(batch, outcome, /* theirs= */ null);
-            if (!outcome.hasCrashed()) {
-                batch.add(programs.get(i));
-            }
-            boolean endsBatch = outcome.hasCrashed() || i == programs.size() - 1;
-            if (endsBatch && !batch.isEmpty()) {
-                // Measure how far the counters have grown ("drifted") during the batch. A crash loses the counters, so
-                // the batch then has to run again from the boot.
-                CounterReading growth = outcome.hasCrashed()
-                        ? runner.leakDetector(batch).quickDriftFromBoot()
-                        : runner.leakDetector(batch).quickDriftAfterFirstRound();
-                worker.result().statistics().addLeakCheck(growth.usage());
-                findCulprits(worker, batch, growth);
-                batch.clear();
+
+            if (outcome.hasCrashed()) {
+                if (!batch.isEmpty()) {
+                    // The crash has lost the counters, so the batch has to run again from the boot.
+                    reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftFromBoot());
+                    batch.clear();
+                }
+            } else {
+                batch.add(program);
+                if (i == programs.size() - 1) {
+                    // The batch has just run, so the counters can be read at once.
+                    reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftAfterFirstRound());
+                    batch.clear();
+                }
             }
         }
         return outcomes;
     }
 
-    /** Finds and reports the programs that have raised a leak counter, or caused a crash after they had ended. */
-    private static void findCulprits(Worker worker, List<Program> programs, CounterReading growth) {
-        Runner runner = worker.tested().runner();
-        Set<LeakCounter> raised = Set.copyOf(growth.usage().counters().keySet());
-        Failure crash = growth.crash();
-        List<Program> programsRun = growth.programsUntilCrash();
-        if (crash != null && !programsRun.isEmpty()) {
-            // The crash came while the programs were repeated, so the last one that ran is to blame. It can have passed
-            // at first, since a race can end differently each time.
+    /** {@code growth} tells how far the leak counters have grown ("drifted") during the batch. */
+    private static void reportLeaks(Worker worker, List<Program> batch, CounterReading growth) {
+        worker.result().statistics().addLeakCheck(growth.usage());
+        new CulpritSearch(worker, worker.tested().runner()).explain(batch, growth);
+    }
+
+    /**
+     * Finds the programs of a batch that leak, or that crash the kernel after they have ended. Adds each to the
+     * worker's failures.
+     *
+     * <p>Suppose that a slab cache grows during the batch A, B, C, and that a reading after each program points to B.
+     * Then B is repeated alone. If it leaks alone, it is reported, and A and C are measured again without it. If not,
+     * it may leak only with the others, so A, B and C are repeated together.
+     */
+    private record CulpritSearch(Worker worker, Runner runner) {
+        /** Does nothing if no counter has grown and the kernel has not crashed. */
+        void explain(List<Program> programs, CounterReading growth) {
+            Set<LeakCounter> grown = Set.copyOf(growth.usage().counters().keySet());
+            Failure crash = growth.crash();
+            if (crash != null && !growth.programsUntilCrash().isEmpty()) {
+                blameLastProgram(growth.programsUntilCrash(), crash);
+            } else if ((crash != null || !grown.isEmpty()) && !worker.shouldStop()) {
+                narrowDown(programs, grown);
+            }
+        }
+
+        /**
+         * Reports a crash that came while a program was repeated. That program can have passed at first, since a race
+         * can end differently each time.
+         */
+        private void blameLastProgram(List<Program> programsRun, Failure crash) {
             int last = programsRun.size() - 1;
             Finding finding = new Finding(programsRun.subList(0, last), programsRun.get(last), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
-        } else if ((crash != null || !raised.isEmpty()) && !worker.shouldStop()) {
-            repeatSuspects(worker, runner, programs, raised);
         }
-    }
 
-    /**
-     * Finds the suspects, which are the programs that move one of the {@code raised} counters or crash the kernel, and
-     * repeats each suspect alone. If no suspect fails alone, all programs are repeated together. If some suspects fail,
-     * the other programs are measured again without them.
-     */
-    private static void repeatSuspects(Worker worker, Runner runner, List<Program> programs, Set<LeakCounter> raised) {
-        List<Program> unexplained = new ArrayList<>(programs);
-        List<Program> suspects =
-                programs.size() == 1 ? List.of() : runner.leakDetector(programs).findSuspects(raised);
-        for (Program suspect : suspects) {
-            boolean failsAlone = repeatAndReport(worker, List.of(suspect));
-            if (failsAlone) {
-                unexplained.remove(suspect);
+        private void narrowDown(List<Program> programs, Set<LeakCounter> grown) {
+            List<Program> unexplained = new ArrayList<>(programs);
+            // A suspect is a program that moves one of the grown counters, or crashes the kernel.
+            List<Program> suspects = programs.size() == 1
+                    ? List.of()
+                    : runner.leakDetector(programs).findSuspects(grown);
+            for (Program suspect : suspects) {
+                boolean failsAlone = repeatAndReport(List.of(suspect));
+                if (failsAlone) {
+                    unexplained.remove(suspect);
+                }
+            }
+            boolean hasFoundCulprit = unexplained.size() < programs.size();
+            if (!hasFoundCulprit) {
+                repeatAndReport(programs);
+            } else if (!unexplained.isEmpty()) {
+                explain(unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
             }
         }
-        if (unexplained.size() == programs.size()) {
-            repeatAndReport(worker, programs);
-        } else if (!unexplained.isEmpty()) {
-            findCulprits(worker, unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
-        }
-    }
 
-    /**
-     * Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there are
-     * any.
-     */
-    private static boolean repeatAndReport(Worker worker, List<Program> programs) {
-        List<Program> earlier = programs.subList(0, programs.size() - 1);
-        Program last = programs.get(programs.size() - 1);
-        Outcome outcome = worker.tested().runner().runWithLeakCheck(earlier, last, Runner.LEAK_READINGS);
-        // A failure with call number 0 belongs to no call.
-        List<Failure> failuresAfterLastCall = outcome.failures().stream()
-                .filter(failure -> failure.call() == 0)
-                .toList();
-        Outcome lateFailuresOnly = new Outcome(
-                outcome.program(),
-                outcome.trace(),
-                outcome.judgedCalls(),
-                failuresAfterLastCall,
-                /* whyAbandoned= */ null);
-        worker.reportFailures(earlier, lateFailuresOnly, /* theirs= */ null);
-        return !failuresAfterLastCall.isEmpty();
+        /**
+         * Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there
+         * are any.
+         */
+        private boolean repeatAndReport(List<Program> programs) {
+            List<Program> earlier = programs.subList(0, programs.size() - 1);
+            Program last = programs.get(programs.size() - 1);
+            Outcome outcome = runner.runWithLeakCheck(earlier, last, Runner.LEAK_READINGS);
+            List<Failure> failuresAfterLastCall = outcome.failures().stream()
+                    .filter(failure -> failure.call() == Failure.NO_CALL)
+                    .toList();
+            Outcome lateFailuresOnly = new Outcome(
+                    outcome.program(),
+                    outcome.trace(),
+                    outcome.judgedCalls(),
+                    failuresAfterLastCall,
+                    /* whyAbandoned= */ null);
+            worker.reportFailures(earlier, lateFailuresOnly, /* theirs= */ null);
+            return !failuresAfterLastCall.isEmpty();
+        }
     }
 }

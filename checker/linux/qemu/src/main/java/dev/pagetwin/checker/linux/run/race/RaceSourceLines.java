@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.run.race;
 
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
+import dev.pagetwin.checker.linux.search.litmus.PreemptionPointFinder;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -37,7 +38,7 @@ public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
         // The accesses are recorded while the call runs alone. The second thread of the race must exist in that run
         // too, since creating it changes which pages are free. So prepend Race.FIRST_RACE, two calls that create it.
         Program threaded = new Program(program.setup(), Race.FIRST_RACE).followedBy(program.calls());
-        PreemptionPoints points = PreemptionPoints.of(runner, threaded, index + Race.FIRST_RACE.size());
+        PreemptionPoints points = PreemptionPointFinder.find(runner, threaded, index + Race.FIRST_RACE.size());
         int delay = program.calls().get(index).get(Arg.DELAY);
         if (points == null) {
             return UNKNOWN_LINES;

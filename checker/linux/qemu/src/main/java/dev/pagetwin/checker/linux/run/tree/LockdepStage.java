@@ -7,7 +7,6 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.Guests;
-import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
@@ -27,14 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link LockChange}).
  *
  * <p>Lockdep makes a kernel several times slower, so the first search for failures runs without it. If that search has
- * found nothing, this stage builds the patched kernel and its base (the kernel without the series) again with lockdep.
- * On these two kernels it runs:
- *
- * <ol>
- *   <li>the user's tests;
- *   <li>{@link LockOrder}, which runs many programs in one boot to find lock inversions between them;
- *   <li>a short search, which starts from the system calls that reached the patch in the first search.
- * </ol>
+ * found nothing, this stage builds the patched kernel and its base (the kernel without the series) again with lockdep,
+ * and runs the {@link LockdepTests} on them.
  */
 final class LockdepStage {
     /** The share of the remaining progress bar that the two builds take. */
@@ -79,21 +72,23 @@ final class LockdepStage {
      * @param coverageWithoutLockdep the changed lines that have run without lockdep
      */
     SeriesResults run(SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
-        if (!isPlanned() || !session.canStillPass(earlier)) {
-            // This reports something only if the stage was needed, and the user has turned it off.
+        if (!isPlanned()) {
             reportSkipped(earlier, "--no-lockdep was given");
             return earlier;
         }
+        if (!session.canStillPass(earlier)) {
+            return earlier;
+        }
         Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
-        Session lockdepSession = session.forFurtherSearch(STAGE_LABEL, budget);
+        Session buildSession = session.forFurtherSearch(STAGE_LABEL, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
-        try (KernelBuilder builder = target.builder(lockdepSession.context());
+        try (KernelBuilder builder = target.builder(buildSession.context());
                 Guests guests = new Guests()) {
-            BuiltSeries kernels = build(target, builder, lockdepSession.context(), earlier);
+            BuiltSeries kernels = build(target, builder, buildSession.context(), earlier);
             if (kernels == null) {
                 return earlier;
             }
-            KernelPair pair = KernelPair.boot(lockdepSession.withKernels(kernels), kernels.coverage(), guests);
+            KernelPair pair = KernelPair.boot(buildSession.withKernels(kernels), kernels.coverage(), guests);
             if (pair.base() == null) {
                 reportSkipped(earlier, "the base does not boot with it");
                 return earlier;
@@ -128,46 +123,20 @@ final class LockdepStage {
         return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
     }
 
-    /**
-     * Runs the user's tests and the search on the kernels with lockdep. Returns only failed and inconclusive results.
-     */
+    /** Runs the {@link LockdepTests}. Returns only the failed and inconclusive results. */
     private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, Budget budget) {
         if (session.context().stop().shouldStop()) {
             return SeriesResults.NONE;
         }
-        Session lockdepSession = session.forFurtherSearch(STAGE_LABEL, budget)
+        // The tests get a session of their own, and with it a fresh progress bar and summary.
+        Session testSession = session.forFurtherSearch(STAGE_LABEL, budget)
                 .withKernels(pair.session().kernels());
-        SeriesResults lockdepResults = pair.rebootAndRun(
-                lockdepSession,
-                earlier,
-                (lockdepPair, run) -> tests.runThenSearch(
-                        run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
-        session.summary().addFurtherSearch(lockdepSession.summary(), STAGE_LABEL, /* furtherChanges= */ List.of());
-        return lockdepResults.withTests(lockdepResults.problems().stream()
+        LockdepTests lockdepTests = new LockdepTests(tests, earlier, session.summary());
+        SeriesResults results = pair.rebootAndRun(testSession, earlier, lockdepTests::runOn);
+        session.summary().addFurtherSearch(testSession.summary(), STAGE_LABEL, /* furtherChanges= */ List.of());
+        return results.withTests(results.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
-    }
-
-    /**
-     * Checks the lock order, and then searches if that has found no new failure. If the base warns or crashes in some
-     * programs too, the report says that the lock order of those programs was not checked.
-     */
-    private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
-        new LockOrder(run).check(earlier.callsReachingPatch());
-        if (run.regressions().isEmpty()) {
-            pair.search(run, /* index= */ null, /* earlier= */ SeriesResults.NONE, earlier.callsReachingPatch());
-        }
-        // A known bug is one that the base has too.
-        List<String> reportsOfBase = run.reportedBugs().stream()
-                .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrash())
-                .map(bug -> bug.finding().failure().title())
-                .distinct()
-                .toList();
-        if (!reportsOfBase.isEmpty()) {
-            session.summary().note(Topic.LOCKDEP, "the base reports " + String.join("; ", reportsOfBase));
-            // Lockdep turns itself off at its first warning, and pagetwin ends a program at any kernel warning.
-            session.summary().addCaveat("lock order was not checked in programs on which the base warns or crashes");
-        }
     }
 
     /** Says how much of the patch has run with lockdep, and whether that is less than without it. */

@@ -82,8 +82,8 @@ public final class IndexBuilder implements Scheduler.Listener {
         }
         for (JobResult.TestedTransition tested : result.transitions()) {
             if (!tested.transition().failed()) {
-                FunctionTests.Candidate candidate = FunctionTests.Candidate.of(tested.transition());
-                forEachFunction(tested.code(), (tests, code) -> tests.addTransition(code, candidate, knownCode));
+                IndexCandidate candidate = IndexCandidate.of(tested.transition());
+                forEachFunction(tested.code(), (tests, code) -> tests.addCandidate(code, candidate, knownCode));
             }
         }
         for (JobResult.Replayed counterexample : result.replayed()) {
@@ -138,7 +138,7 @@ public final class IndexBuilder implements Scheduler.Listener {
         List<Index.Row> rows = new ArrayList<>();
         for (Map.Entry<Integer, FunctionTests> function : testsByFunction.entrySet()) {
             FunctionTests tests = function.getValue();
-            int[] programs = tests.programs().stream()
+            int[] programs = tests.keptCandidates().stream()
                     .mapToInt(state -> programNumbers.computeIfAbsent(state, absent -> programNumbers.size()))
                     .toArray();
             int[] counterexampleNumbers = tests.counterexampleNumbers();

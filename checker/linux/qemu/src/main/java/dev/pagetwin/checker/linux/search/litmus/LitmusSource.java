@@ -6,11 +6,9 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Source;
-import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,23 +18,22 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plans the runs of a litmus test as {@link Job}s, and adds their results to the {@link LitmusResults}.
- * {@link SweepPhases} drives this class. A litmus test consists of <em>cases</em>, each a short program of system
- * calls. Most cases run once. But a call can <em>sweep</em> one of two arguments, which means that the case runs with
- * many values of that argument:
+ * Hands out the {@link Job}s of a litmus test, and adds their results to the {@link LitmusResults}. A litmus test
+ * consists of <em>cases</em>, each a short program of system calls. {@link SweepPhases} drives this class.
+ *
+ * <p>The {@link CasePlanner} queues the first jobs of each case. The result of a job can lead to further jobs:
  *
  * <ul>
- *   <li>With {@code fail-nth=*}, the call's first allocation fails, then its second, and so on. An
- *       {@link InjectionCount} job first finds how many failures can be injected.
- *   <li>With {@code delay=*}, a racing call preempts the call after a varying number of instructions, the delay. The
- *       race is rearranged into {@link Variant}s, so that each racing call is the preempted call once. A
- *       {@link Profiling} job finds the promising delays of each variant. The caller then chooses delays for these
- *       {@link #races}, and passes them to {@link #addSchedules}. A <em>schedule</em> is one run with one delay.
+ *   <li>An {@link InjectionCount} has counted the allocations of a call that can be made to fail. The case then runs
+ *       once with each of them failing.
+ *   <li>A {@link Profiling} has found the moments at which to preempt a racing call. Each is given as a <em>delay</em>,
+ *       a number of instructions from the start of the call. The race joins the {@link #races}. The caller then chooses
+ *       delays for it, and passes them to {@link #addSchedules}. A <em>schedule</em> is one run with one delay.
+ *   <li>A {@link Schedules} job has run a program with several delays, or just once as it is. Some of those runs are
+ *       then checked for leaks.
  * </ul>
  */
 final class LitmusSource implements Source {
-
-    private final Capabilities kernel;
     private final LitmusResults results;
     private final Consumer<JobResult> listener;
     private final boolean checksLeaks;
@@ -44,71 +41,19 @@ final class LitmusSource implements Source {
 
     private final List<SweptRace> races = new ArrayList<>();
     private final Set<String> notes = new LinkedHashSet<>();
+    private final CasePlanner planner;
 
     /** The {@code listener} gets each result after it has been added to {@code results}. */
     LitmusSource(Capabilities kernel, LitmusResults results, Consumer<JobResult> listener, boolean checksLeaks) {
-        this.kernel = kernel;
         this.results = results;
         this.listener = listener;
         this.checksLeaks = checksLeaks;
+        this.planner = new CasePlanner(kernel, queue, notes);
     }
 
     /** Plans the first jobs of a case. Their results may lead to further jobs; see {@link #learn}. */
     void addCase(Litmus.Case testCase) {
-        // facts() has the values that the test asks to see. countsSlabs() is true if the kernel has slab debugging on.
-        boolean countsInstructions = testCase.facts().named().stream()
-                .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS);
-        if (kernel.countsSlabs() && countsInstructions) {
-            notes.add(
-                    "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
-        }
-        boolean sweepsFailNth = testCase.sweptFailureCall() != Program.NO_CALL;
-        if (sweepsFailNth) {
-            queue.addPreparation(testCase, new InjectionCount(testCase.program(), testCase.sweptFailureCall()));
-        } else {
-            addProgram(testCase, testCase.program());
-        }
-    }
-
-    /** Plans one program of a case: a single run or, with {@code delay=*}, the profiling of each variant. */
-    private void addProgram(Litmus.Case testCase, Program program) {
-        boolean sweepsDelay = testCase.sweptDelayCall() != Program.NO_CALL;
-        List<Variant> variants = sweepsDelay
-                ? RaceVariants.allOf(program, testCase.sweptDelayCall(), kernel, notes)
-                : List.of(Variant.asWritten(program));
-        // A program is marked UNCHECKED if the specification cannot predict its results.
-        boolean isBeyondSpecification =
-                variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
-        noteLimits(program, isBeyondSpecification);
-        if (program.uses(Arg.RACE) && (isBeyondSpecification || sweepsDelay)) {
-            // Also run the racing calls one after the other. Only this run gets all checks, and is compared with the
-            // unpatched kernel. It only looks for failures: the values that it observes are not shown in the report.
-            queue.addSingleRun(testCase, Variant.withoutOutcome(program));
-        }
-        for (Variant variant : variants) {
-            if (sweepsDelay) {
-                queue.addPreparation(testCase, new Profiling(variant));
-            } else {
-                queue.addSingleRun(testCase, variant);
-            }
-        }
-    }
-
-    /**
-     * Adds notes on what is not checked or not shown in a program.
-     *
-     * @param isBeyondSpecification whether the specification cannot predict the results of some variant of the program
-     */
-    private void noteLimits(Program program, boolean isBeyondSpecification) {
-        if (isBeyondSpecification) {
-            String scope =
-                    program.uses(Arg.UNCHECKED) ? "this program" : "this race, only those of its calls in sequence";
-            notes.add("unchecked: the specification does not judge the results, data and tags of " + scope);
-        }
-        // The call "observe" reads the kernel's counters if its view is one of these two.
-        if (program.calls().stream().anyMatch(call -> call.is(Arg.VIEW, "system") || call.is(Arg.VIEW, "thp"))) {
-            notes.add("left out: the counters that observe reads; ask for one as in show 2:vmstat.pswpin");
-        }
+        planner.addCase(testCase);
     }
 
     /** Plans a run of a race with each of the delays. */
@@ -144,8 +89,8 @@ final class LitmusSource implements Source {
      */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         queue.finishPreparation();
-        // Keep the coverage of this job, although its other results are dropped. If results are saved to disk (see
-        // Journal), only the first job that runs an instruction reports it. No later job would report this code again.
+        // This job is not a run of the test, so only its coverage is kept. Later jobs run the same code, but may not
+        // report it: when a Journal saves the results, only the first job that runs an instruction reports it.
         results.coverage().or(result.coverage());
         long injected = result.statistics().get(Counter.INJECTED);
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -155,7 +100,7 @@ final class LitmusSource implements Source {
             notes.add("left out: fail-nth above " + Arg.FAIL_NTH.max());
         }
         for (int nth = 1; nth <= Math.min(injected + 1, Arg.FAIL_NTH.max()); nth++) {
-            addProgram(testCase, job.programFailingAt(nth));
+            planner.addProgram(testCase, job.programFailingAt(nth));
         }
     }
 

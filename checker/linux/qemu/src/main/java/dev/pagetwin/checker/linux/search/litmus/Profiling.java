@@ -11,7 +11,7 @@ record Profiling(Variant variant) implements Job {
     @Override
     public void run(Worker worker) {
         Runner runner = worker.tested().runner();
-        PreemptionPoints points = PreemptionPoints.of(runner, variant.program(), variant.sweptDelayCall());
+        PreemptionPoints points = PreemptionPointFinder.find(runner, variant.program(), variant.sweptDelayCall());
         if (points != null) {
             worker.result().points().add(points);
         }

@@ -108,8 +108,8 @@ class DifferenceChainsTest {
     @Test
     void aChangedCounterGetsOneTurn() {
         FakeSearch search = follow(differing("count made_up on madvise.cold", ""), FakeSearch.AMPLE);
-        assertThat(search.corpus.differingStates().followedCount()).isOne();
-        assertThat(search.corpus.differingStates().longestChain()).isOne();
+        assertThat(search.corpus.differingStates().statistics().followedCount()).isOne();
+        assertThat(search.corpus.differingStates().statistics().longestChain()).isOne();
     }
 
     @Test

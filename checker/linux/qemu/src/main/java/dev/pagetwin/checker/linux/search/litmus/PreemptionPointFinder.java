@@ -1,0 +1,164 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.linux.guest.vm.Footprint;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.MeteredKernel;
+import dev.pagetwin.checker.linux.search.PreemptionPoints;
+import dev.pagetwin.checker.linux.search.Profile;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds the moments at which it is worth preempting a system call, in order to test a race with another call. These are
+ * the moments at which the call accesses shared kernel memory or drops a lock. The call runs twice, without a race:
+ *
+ * <ol>
+ *   <li>The <em>real</em> run uses the same VM as the test. It gives the call's length and the times of its unlocks.
+ *   <li>The <em>recorded</em> run uses a VM with one CPU that records the accesses to shared kernel memory. Its timing
+ *       differs a little, so the times of the accesses are converted to those of the real run.
+ * </ol>
+ *
+ * <p>A <em>time</em> is a number of instructions from the start of the call. An interrupt arrives somewhat after it is
+ * requested. The time at which to request it is the <em>delay</em>. For example, an access at time 510 of the recorded
+ * run may come at time 540 of the real run. If interrupts arrive 40 instructions late, its delay is 500.
+ */
+public final class PreemptionPointFinder {
+    private final Profile realRun;
+    private final Profile recordedRun;
+    /** How many instructions later than requested an interrupt arrives. */
+    private final int interruptLatency;
+
+    private final boolean hasTwoCpus;
+
+    private PreemptionPointFinder(Profile realRun, Profile recordedRun, int interruptLatency, boolean hasTwoCpus) {
+        this.realRun = realRun;
+        this.recordedRun = recordedRun;
+        this.interruptLatency = interruptLatency;
+        this.hasTwoCpus = hasTwoCpus;
+    }
+
+    /**
+     * Finds the moments for the call at {@code index}, counted from 0. Returns null if the call does not return when
+     * run alone.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if the kernel crashes with no program running
+     */
+    public static @Nullable PreemptionPoints find(Runner runner, Program program, int index) {
+        Call setup = program.setup();
+        // The call must run to its end, so it gets no SIGKILL.
+        Call call = program.calls().get(index).with(Arg.KILL, 0);
+        List<Call> earlier = program.calls().subList(0, index);
+
+        MeteredKernel kernel = new MeteredKernel(runner, unused -> {});
+        Profile realRun = kernel.profile(new Program(setup, earlier), call, unused -> {});
+        if (realRun == null) {
+            return null;
+        }
+        int latency = kernel.measureInterruptLatency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+
+        Program prefixOnOneCpu = new Program(setup.with(Arg.CPUS, 1), earlier);
+        // If no recorded run is possible, the real run stands in for it.
+        Profile recordedRun = Objects.requireNonNullElse(recordRun(runner.image(), prefixOnOneCpu, call), realRun);
+
+        // has() means that a setting is not at its default, which here is one CPU.
+        boolean hasTwoCpus = setup.has(Arg.CPUS);
+        return new PreemptionPointFinder(realRun, recordedRun, latency, hasTwoCpus).pointsOf(call);
+    }
+
+    /** Times a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
+    private static @Nullable Profile recordRun(Vm.Image image, Program prefix, Call call) {
+        Vm.Image recording = image.recordingFootprints();
+        if (recording == null) {
+            return null;
+        }
+        try (Runner recorder = new Runner(recording)) {
+            return new MeteredKernel(recorder, unused -> {}).profile(prefix, call, unused -> {});
+        }
+    }
+
+    private PreemptionPoints pointsOf(Call call) {
+        NavigableMap<Integer, List<Integer>> accesses = accessesByDelay();
+        List<Trace.Point> unlockPoints = realRun.points();
+        // A load or store that does not enter the kernel has no unlocks, and no accesses that could be missing.
+        boolean staysOutsideKernel = call.type().isMemoryAccess() && unlockPoints.isEmpty();
+        boolean hasAllAccesses = recordedRun.footprint().complete() || staysOutsideKernel;
+        boolean accessesSuffice = hasAllAccesses && !hasTwoCpus;
+        List<Integer> unlocks = accessesSuffice
+                ? List.of()
+                : unlockPoints.stream().map(point -> delayFor(timeOf(point))).toList();
+        int end = delayFor(realRun.length() + Math.abs(interruptLatency));
+        return new PreemptionPoints(accesses, unlocks, end, hasAllAccesses);
+    }
+
+    /**
+     * Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so all accesses in the section
+     * get the delay of its first access.
+     */
+    private NavigableMap<Integer, List<Integer>> accessesByDelay() {
+        NavigableMap<Integer, Integer> lagByTime = lagOfRealRun();
+        Map<Integer, Integer> delayBySection = new HashMap<>();
+        NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
+        for (Footprint.Touch access : recordedRun.footprint().touches()) {
+            // This is null if the time of the access is unknown, which is recorded as -1.
+            Map.Entry<Integer, Integer> lag = lagByTime.floorEntry(access.time());
+            if (lag != null) {
+                int exact = delayFor(access.time() + lag.getValue());
+                int delay = hasTwoCpus ? exact : delayBySection.computeIfAbsent(access.section(), absent -> exact);
+                accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(access.instruction());
+            }
+        }
+        return accesses;
+    }
+
+    /**
+     * Measures by how many instructions the real run lags behind the recorded run. For example, an unlock at time 500
+     * of the recorded run and 530 of the real run gives the entry {@code 500=30}. That lag holds until the next entry.
+     *
+     * <p>To recognise an unlock in the other run, the kernel stacks are compared ({@link Trace.Point#context}). The
+     * n-th unlock with some stack in one run is matched with the n-th unlock with that stack in the other. The moments
+     * at which patched code ran are matched in the same way.
+     */
+    private NavigableMap<Integer, Integer> lagOfRealRun() {
+        Map<Integer, Deque<Integer>> realTimesByStack = new HashMap<>();
+        for (Trace.Point point : realRun.points()) {
+            realTimesByStack
+                    .computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
+                    .add(timeOf(point));
+        }
+        NavigableMap<Integer, Integer> lagByTime = new TreeMap<>(Map.of(0, 0));
+        for (Trace.Point point : recordedRun.points()) {
+            Integer realTime = realTimesByStack
+                    .getOrDefault(point.context(), new ArrayDeque<>())
+                    .poll();
+            if (realTime != null) {
+                lagByTime.put(timeOf(point), realTime - timeOf(point));
+            }
+        }
+        return lagByTime;
+    }
+
+    /** When a point was reached. Despite its name, the point's {@code delay} is not yet corrected for the latency. */
+    private static int timeOf(Trace.Point point) {
+        return point.delay();
+    }
+
+    /** The delay with which an interrupt arrives at this time of the real run. */
+    private int delayFor(int time) {
+        return Math.max(0, Math.min(Arg.DELAY.max(), time - interruptLatency));
+    }
+}
