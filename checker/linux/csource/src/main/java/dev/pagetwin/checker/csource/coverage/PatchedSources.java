@@ -71,7 +71,6 @@ public final class PatchedSources {
             SourceFile before = parse(tree.resolve(name));
             SourceFile after = parse(copy);
             if (!before.words().equals(after.words())) {
-                // withMacros gives a function's tokens together with the tokens of the macros that it uses.
                 List<List<String>> oldFunctions =
                         before.functions().stream().map(before::wordsWithMacros).toList();
                 List<SourceFunction> changedFunctions = after.functions().stream()
@@ -86,7 +85,7 @@ public final class PatchedSources {
 
     private static List<List<String>> blocksOf(SourceFile file) {
         return file.functions().stream()
-                .flatMap(function -> BasicBlock.of(function).stream())
+                .flatMap(function -> BlockSplitter.split(function).stream())
                 .map(BasicBlock::tokens)
                 .toList();
     }

@@ -22,8 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * blocks, and inserts a <em>probe</em> at the start of each: the call {@code pt_enter(number)}, which records that the
  * block ran.
  *
- * <p>It also marks the blocks that the user's patch changes, since those must run for the patch to count as tested.
- * Blocks are compared by their tokens, so layout does not matter.
+ * <p>The table also notes which blocks the user's patch changes. {@link BlockDiff} finds these.
  *
  * <p>Probes go into the source text, because the optimiser leaves no trace of an empty or inlined function in the
  * assembly.
@@ -50,25 +49,17 @@ final class ProbeTable {
      * @param changedNames the macros, constants and variables that the patch changes
      */
     void addFile(Path file, Set<String> changedNames) throws IOException {
-        List<PatchedSources.Change> changesOfFile = changes.stream()
-                .filter(change -> change.patchedCopy().equals(file))
-                .toList();
-        List<Integer> firstLinesOfChangedFunctions = new ArrayList<>();
-        // The tokens of each block before the patch. A block is removed from this list when it is found in the new
-        // text.
-        List<List<String>> unmatchedOldBlocks = new ArrayList<>();
-        for (PatchedSources.Change change : changesOfFile) {
-            change.changedFunctions().forEach(function -> firstLinesOfChangedFunctions.add(function.first()));
-            unmatchedOldBlocks.addAll(change.oldBlocks());
-        }
+        List<SourceFunction> functions = parseFunctions(file, CFile.textOf(file));
+        BlockDiff diff = new BlockDiff(changes, file);
+        List<BitSet> changedBlocks = diff.changedBlocksOf(functions);
 
         List<ProbedFunction> probedFunctions = new ArrayList<>();
         int nextProbe = probeCount();
-        for (SourceFunction function : parseFunctions(file, CFile.textOf(file))) {
-            boolean isChanged = firstLinesOfChangedFunctions.contains(function.first());
+        for (int i = 0; i < functions.size(); i++) {
+            SourceFunction function = functions.get(i);
+            boolean isChanged = diff.isChanged(function);
             // The coverage report covers all functions of a C file, but only the changed functions of a header.
             boolean isReported = isChanged || !file.toString().endsWith(".h");
-            List<BasicBlock> blocks = BasicBlock.of(function);
             if (isReported || mentionsAny(function, changedNames)) {
                 ProbedFunction probed = new ProbedFunction(
                         nextProbe,
@@ -76,23 +67,11 @@ final class ProbeTable {
                         function,
                         isChanged,
                         isReported,
-                        blocks,
-                        /* changedBlocks= */ new BitSet(),
+                        BlockSplitter.split(function),
+                        changedBlocks.get(i),
                         countParameterOf(function));
                 probedFunctions.add(probed);
                 nextProbe += probed.probeCount();
-            }
-            if (!isChanged) {
-                // Match the blocks of an unchanged function first. Otherwise a new block elsewhere could match one of
-                // them by having the same text, and be mistaken for old code.
-                blocks.forEach(block -> unmatchedOldBlocks.remove(block.tokens()));
-            }
-        }
-
-        for (ProbedFunction probed : probedFunctions) {
-            if (probed.isChanged()) {
-                markChangedBlocks(probed, unmatchedOldBlocks);
-                changesOfFile.forEach(change -> markDeletions(probed, change.before()));
             }
         }
         functionsByFile.putIfAbsent(file, probedFunctions);
@@ -119,55 +98,13 @@ final class ProbeTable {
         return !isStatic && parameter.find() ? parameter.group(2) : null;
     }
 
-    /**
-     * Marks a block as changed if no block of {@code oldBlocks} has the same tokens. So a block that was only moved is
-     * not marked. Each old block can match only once. A block that runs only with a {@code WARN} or {@code BUG} is
-     * never marked, since no passing test reaches it.
-     */
-    private static void markChangedBlocks(ProbedFunction probed, List<List<String>> oldBlocks) {
-        for (int i = 0; i < probed.blocks().size(); i++) {
-            BasicBlock block = probed.blocks().get(i);
-            boolean existedBefore = oldBlocks.remove(block.tokens());
-            probed.changedBlocks().set(i, !existedBefore && !block.followsAssertion());
-        }
-    }
-
-    /**
-     * Handles the blocks that the patch deletes from a function. A deleted block cannot run, so the block that used to
-     * lead to it is marked as changed instead. The deletion then counts as tested once that block has run.
-     */
-    private static void markDeletions(ProbedFunction probed, SourceFile before) {
-        List<List<String>> currentBlocks =
-                probed.blocks().stream().map(BasicBlock::tokens).toList();
-        for (SourceFunction function : before.functions()) {
-            if (!function.name().equals(probed.function().name())) {
-                continue;
-            }
-            List<BasicBlock> oldBlocks = BasicBlock.of(function);
-            // Block 0 is the function's entry, to which no block leads.
-            for (int index = 1; index < oldBlocks.size(); index++) {
-                BasicBlock block = oldBlocks.get(index);
-                // Skip a block with a guard: a condition or label in front of it. A deleted "if" needs no help here,
-                // because its condition was part of the previous block, which has therefore changed.
-                boolean isDeleted = !currentBlocks.contains(block.tokens());
-                if (isDeleted && block.guard().isEmpty()) {
-                    BasicBlock leading = BasicBlock.leadingTo(oldBlocks, index);
-                    int currentIndexOfLeading = currentBlocks.indexOf(leading.tokens());
-                    if (currentIndexOfLeading >= 0 && !leading.followsAssertion()) {
-                        probed.changedBlocks().set(currentIndexOfLeading);
-                    }
-                }
-            }
-        }
-    }
-
     /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
     String instrument(Path file, String text) {
         StringBuilder out = new StringBuilder(text);
         for (SourceFunction function : parseFunctions(file, text)) {
             for (ProbedFunction probed : functionsByFile.getOrDefault(file, List.of())) {
                 if (probed.isSameAs(function)) {
-                    insertProbes(probed, BasicBlock.of(function), out, text.length());
+                    insertProbes(probed, BlockSplitter.split(function), out, text.length());
                 }
             }
         }

@@ -165,6 +165,7 @@ public final class SourceCoverage {
                 .map(test -> test.getKey().describe(test.getValue()))
                 .sorted()
                 .toList();
-        return new UntestedCodeReport(probes, probesHit, changes, definitions, featureNotes, buildNotes, substitutions);
+        ExecutedCode executed = new ExecutedCode(probes, probesHit);
+        return new UntestedCodeReport(executed, changes, definitions, featureNotes, buildNotes, substitutions);
     }
 }

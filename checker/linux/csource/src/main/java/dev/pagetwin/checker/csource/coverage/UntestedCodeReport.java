@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.csource.coverage;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -19,9 +18,6 @@ import java.util.stream.Stream;
  *   <li>{@link #reservations}: a short form of that list, for the summary of a PASS;
  *   <li>{@link #untested}: only the code that the user's patch changes.
  * </ul>
- *
- * <p>The data comes from <em>probes</em>: numbered calls that pagetwin inserts at the start of each basic block. Some
- * functions take a count of pages or PTEs. They have one more probe, which fires if the count is above 1.
  */
 public final class UntestedCodeReport {
     /**
@@ -32,9 +28,7 @@ public final class UntestedCodeReport {
 
     private static final String COUNT_NEVER_ABOVE_ONE = "never called with a count above 1: ";
 
-    private final ProbeTable probes;
-    /** The numbers of the probes that have fired. */
-    private final Set<Integer> probesHit;
+    private final ExecutedCode executed;
 
     private final List<PatchedSources.Change> changes;
     /** The macros, constants and variables that the patch changes. */
@@ -50,15 +44,13 @@ public final class UntestedCodeReport {
     private final Set<Substitution> substitutions;
 
     UntestedCodeReport(
-            ProbeTable probes,
-            Set<Integer> probesHit,
+            ExecutedCode executed,
             List<PatchedSources.Change> changes,
             ChangedDefinitions definitions,
             List<String> featureNotes,
             Set<String> buildNotes,
             Set<Substitution> substitutions) {
-        this.probes = probes;
-        this.probesHit = probesHit;
+        this.executed = executed;
         this.changes = changes;
         this.definitions = definitions;
         this.featureNotes = featureNotes;
@@ -71,17 +63,14 @@ public final class UntestedCodeReport {
      * ran, and what pagetwin did in place of the C code.
      */
     public List<String> notes() {
-        Stream<ProbedFunction> locklessReaders = reportedFunctions()
-                .filter(probed -> probed.function().name().equals(LOCKLESS_READER) && wasCalled(probed));
+        Stream<ProbedFunction> locklessReaders = executed.calledFunctions()
+                .filter(probed -> probed.function().name().equals(LOCKLESS_READER));
         List<String> notes = new ArrayList<>();
-        addListing(notes, "ran as another CPU's lockless reader: ", locklessReaders.map(ProbedFunction::label));
+        addListing(notes, "ran as another CPU's lockless reader: ", labelsOf(locklessReaders));
         notes.addAll(featureNotes);
-        addListing(notes, "never called: ", uncalledFunctions().map(ProbedFunction::label));
-        addListing(
-                notes,
-                COUNT_NEVER_ABOVE_ONE,
-                functionsNeverCalledWithCountAboveOne().map(ProbedFunction::label));
-        addListing(notes, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
+        addListing(notes, "never called: ", labelsOf(executed.uncalledFunctions()));
+        addListing(notes, COUNT_NEVER_ABOVE_ONE, labelsOf(executed.functionsNeverCalledWithCountAboveOne()));
+        addListing(notes, "lines that never ran: ", executed.linesNotRun());
         notes.addAll(buildNotes);
         notes.add("long and pointers have 32 bits here, so a truncation of the kernel's 64 is not seen");
         substitutions.stream().sorted().forEach(substitution -> notes.add(substitution.explanation()));
@@ -96,7 +85,7 @@ public final class UntestedCodeReport {
     public List<String> reservations() {
         // List the exported functions before the static (local) ones. Often a static function was never called only
         // because its exported caller was never called.
-        Stream<ProbedFunction> uncalled = uncalledFunctions()
+        Stream<ProbedFunction> uncalled = executed.uncalledFunctions()
                 .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
         // The "harness" is pagetwin's code around the user's C code.
@@ -107,27 +96,24 @@ public final class UntestedCodeReport {
             parts.add("left to the harness: " + Phrases.first(1, leftToHarness)); // names only the first item
         }
         addShortListing(parts, "never called: ", namesOf(uncalled));
-        addShortListing(parts, COUNT_NEVER_ABOVE_ONE, namesOf(functionsNeverCalledWithCountAboveOne()));
-        addShortListing(parts, "lines that never ran: ", linesNotRun(/* onlyChanged= */ false));
+        addShortListing(parts, COUNT_NEVER_ABOVE_ONE, namesOf(executed.functionsNeverCalledWithCountAboveOne()));
+        addShortListing(parts, "lines that never ran: ", executed.linesNotRun());
         return parts;
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
     public List<String> untested() {
-        Stream<ProbedFunction> neverCalled = uncalledFunctions().filter(ProbedFunction::isChanged);
+        Stream<ProbedFunction> neverCalled = executed.uncalledFunctions().filter(ProbedFunction::isChanged);
         Stream<ProbedFunction> countNeverAboveOne =
-                functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);
+                executed.functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
         Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::describe);
 
         List<String> reasons = new ArrayList<>();
-        addListing(reasons, "changed by the patch but never called: ", neverCalled.map(ProbedFunction::label));
-        addListing(reasons, "changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true));
-        addListing(
-                reasons,
-                "changed by the patch but " + COUNT_NEVER_ABOVE_ONE,
-                countNeverAboveOne.map(ProbedFunction::label));
+        addListing(reasons, "changed by the patch but never called: ", labelsOf(neverCalled));
+        addListing(reasons, "changed by the patch but never ran: ", executed.changedLinesNotRun());
+        addListing(reasons, "changed by the patch but " + COUNT_NEVER_ABOVE_ONE, labelsOf(countNeverAboveOne));
         addListing(reasons, "changed by the patch but not compiled: ", notCompiled);
         addListing(reasons, "changed by the patch but never used: ", unusedChangedDefinitions());
         addListing(reasons, "changed by the patch, but the model cannot see the effect: ", invisible);
@@ -135,85 +121,27 @@ public final class UntestedCodeReport {
     }
 
     private boolean isCompiled(PatchedSources.Change change) {
-        return probes.files().contains(change.patchedCopy());
+        return executed.compiledFiles().contains(change.patchedCopy());
     }
 
     /** The changed macros, constants and variables that are mentioned by no code that ran. */
     private Stream<String> unusedChangedDefinitions() {
-        Set<String> used = new HashSet<>(tokensThatRan());
+        Set<String> used = new HashSet<>(executed.tokensThatRan());
         // Linux announces an arch function f with "#define f f". The body of f need not mention that macro. So add the
         // signature of each function that was called, which makes a call of f count as a use of the macro.
-        reportedFunctions()
-                .filter(this::wasCalled)
+        executed.calledFunctions()
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
-        return definitions.describeUnused(probes.files(), used).stream();
-    }
-
-    /** The functions that reports may mention: all but the unchanged functions of headers. */
-    private Stream<ProbedFunction> reportedFunctions() {
-        return probes.functions().filter(ProbedFunction::isReported);
-    }
-
-    private boolean wasCalled(ProbedFunction probed) {
-        return probesHit.contains(probed.firstProbe());
-    }
-
-    private Stream<ProbedFunction> uncalledFunctions() {
-        return reportedFunctions().filter(probed -> !wasCalled(probed));
-    }
-
-    /** The functions that take a count and were called, but never with a count above 1. */
-    private Stream<ProbedFunction> functionsNeverCalledWithCountAboveOne() {
-        return reportedFunctions()
-                .filter(probed -> probed.countParameter() != null)
-                .filter(this::wasCalled)
-                .filter(probed -> !probesHit.contains(probed.batchProbe()));
-    }
-
-    /**
-     * The line ranges of the blocks that never ran, although their function was called. An example is
-     * {@code mteswap.c:57-59}.
-     */
-    private Stream<String> linesNotRun(boolean onlyChanged) {
-        List<String> ranges = new ArrayList<>();
-        for (ProbedFunction probed : reportedFunctions().filter(this::wasCalled).toList()) {
-            // Block 0 is the function's entry, which has run.
-            for (int block = 1; block < probed.blocks().size(); block++) {
-                boolean ran = probesHit.contains(probed.probeOfBlock(block));
-                if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
-                    ranges.add(probed.file().getFileName() + ":"
-                            + probed.blocks().get(block).lineRange());
-                }
-            }
-        }
-        return ranges.stream();
+        return definitions.describeUnused(executed.compiledFiles(), used).stream();
     }
 
     /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
     private Stream<String> inertCalls() {
-        return InertCalls.findAmong(tokensThatRan()).stream().distinct().sorted();
+        return InertCalls.findAmong(executed.tokensThatRan()).stream().distinct().sorted();
     }
 
-    /**
-     * The tokens of the blocks that ran. Declarations without a value are in no block, but may use a macro, as in
-     * {@code char tags[TAG_BYTES];}. So their tokens are added too, for each function that was called ({@link
-     * Unit#isStructural} selects them).
-     */
-    private List<String> tokensThatRan() {
-        List<String> tokens = new ArrayList<>();
-        for (ProbedFunction probed : probes.functions().toList()) {
-            for (int i = 0; i < probed.blocks().size(); i++) {
-                if (probesHit.contains(probed.probeOfBlock(i))) {
-                    tokens.addAll(probed.blocks().get(i).tokens());
-                }
-            }
-            if (wasCalled(probed)) {
-                probed.function().body().stream()
-                        .filter(Unit::isStructural)
-                        .forEach(unit -> tokens.addAll(unit.words()));
-            }
-        }
-        return tokens;
+    /** The functions with their places, such as {@code mte_save_tags (mteswap.c:24)}. */
+    private static Stream<String> labelsOf(Stream<ProbedFunction> functions) {
+        return functions.map(ProbedFunction::label);
     }
 
     private static Stream<String> namesOf(Stream<ProbedFunction> functions) {

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.csource.wasm;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Instruments C code, so that pagetwin can tell which source lines run. It inserts a <em>probe</em>, a call of
@@ -23,25 +21,8 @@ public final class LineProbes {
     /** The most steps (executed lines and loop iterations) that one call from Java into C may take. */
     public static final int STEP_LIMIT = 100_000;
 
-    /** The directive {@code .file NUMBER "DIRECTORY" "NAME"}, which numbers a source file. */
-    private static final Pattern FILE = Pattern.compile("\\t\\.file\\t(\\d+) \"([^\"]*)\" \"([^\"]*)\".*");
-    /** The directive {@code .loc FILE LINE ...}, which gives the source of the instructions that follow. */
-    private static final Pattern LINE = Pattern.compile("\\t\\.loc\\t(\\d+) (\\d+) .*");
-
-    private static final Pattern INSTRUCTION = Pattern.compile("\\t[a-z].*");
-    private static final Pattern LOOP = Pattern.compile("\\tloop\\b.*");
-
-    /**
-     * Goes before the assembly. It declares {@code pt_at} and the stack pointer. The debug information always refers to
-     * the stack pointer, but clang declares it only if the code uses it.
-     */
-    private static final String DECLARATIONS = "\t.functype\tpt_at (i32) -> ()\n\t.globaltype\t__stack_pointer, i32\n";
-
     /** The number of a probe that only counts a step, and records no line. */
-    private static final int NO_LINE = 0;
-
-    /** In place of a probe number: there is no probe to insert. */
-    private static final int NO_PROBE = -1;
+    static final int NO_LINE = 0;
 
     private final List<String> fileNames = new ArrayList<>();
     /** The probe number of line 1 of each file in {@link #fileNames}, followed by the next unused number. */
@@ -51,10 +32,9 @@ public final class LineProbes {
      * The C source of the functions that the probes call. Compile it without probes, and link it last, so that its
      * globals follow the user's.
      *
-     * <p>The source also has {@code pt_enter(id)}, which is for coverage. Another class inserts a call of it at the
-     * start of each basic block. It reports the block to Java by calling {@code pt_called}. Once Java has answered that
-     * the block is counted, a flag prevents further reports. These flags are in {@code pt_ran}, after those of the
-     * lines.
+     * <p>The source also has {@code pt_enter(id)}, which is no line probe. The coverage report has it called at the
+     * start of each basic block, and it passes the block's id on to Java, through {@code pt_called}. If Java answers 1,
+     * the block is not reported again. These answers are stored in {@code pt_ran} too, after the lines' flags.
      *
      * @param blocks the number of basic blocks that call {@code pt_enter}
      */
@@ -113,49 +93,6 @@ public final class LineProbes {
         int probeOfFirstLine = size();
         fileNames.add(String.valueOf(source.getFileName()));
         firstProbes.add(probeOfFirstLine + lineCount);
-        StringBuilder marked = new StringBuilder(DECLARATIONS);
-        // The number that the assembly gives to the C file; empty until its .file directive is seen.
-        String fileNumber = "";
-        // The probe number of the C line that the assembly is in.
-        int currentProbe = NO_LINE;
-        // The probe to insert before the next instruction.
-        int pendingProbe = NO_PROBE;
-        for (String line : assembly.split("\n", -1)) {
-            Matcher file = FILE.matcher(line);
-            Matcher loc = LINE.matcher(line);
-            if (file.matches() && isSameFile(source, file)) {
-                fileNumber = String.valueOf(file.group(1));
-            } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
-                // The next instructions belong to a line of the C file. (Line 0 would mean that they have no line.)
-                int probe = probeOfFirstLine + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
-                if (probe != currentProbe) {
-                    pendingProbe = probe;
-                }
-                currentProbe = probe;
-            } else if (pendingProbe != NO_PROBE && INSTRUCTION.matcher(line).matches()) {
-                marked.append(probeCall(pendingProbe));
-                pendingProbe = NO_PROBE;
-            }
-            marked.append(line).append('\n');
-            if (LOOP.matcher(line).matches()) {
-                // Each iteration counts as a step, even if the loop stays on one line.
-                marked.append(probeCall(currentProbe));
-            }
-            if (line.equals("\tend_function")) {
-                currentProbe = NO_LINE;
-                pendingProbe = NO_PROBE;
-            }
-        }
-        return marked.toString();
-    }
-
-    /** Whether a {@code .file} directive names the source. clang may split the path at any slash. */
-    private static boolean isSameFile(Path source, Matcher file) {
-        Path named = Path.of(String.valueOf(file.group(2))).resolve(String.valueOf(file.group(3)));
-        return named.normalize().equals(source.toAbsolutePath().normalize());
-    }
-
-    private static String probeCall(int number) {
-        return "\ti32.const\t" + number + "\n\tcall\tpt_at\n";
+        return ProbeInserter.insertInto(assembly, source, probeOfFirstLine);
     }
 }

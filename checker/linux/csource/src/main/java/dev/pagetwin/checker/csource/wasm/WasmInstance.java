@@ -24,9 +24,8 @@ import run.endive.wasm.types.MemoryLimits;
  * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}.
  *
  * <p>A module may be compiled with {@link LineProbes}: inserted code that runs at each source line. With these probes,
- * a crash becomes a {@link Trap} that names the source line. Each call also gets a limit on its <em>steps</em>
- * (executed lines). The probes keep their state in three C variables: {@code pt_steps} counts the remaining steps down,
- * {@code pt_line} is the current line, and {@code pt_ran} has a byte for each line, which is set when the line runs.
+ * a crash becomes a {@link Trap} that names the source line, and a call may execute only a limited number of
+ * <em>steps</em> (lines). The sandbox can also trace which lines run.
  */
 public final class WasmInstance {
     /** The Java implementation of a function that C imports. */
@@ -55,18 +54,14 @@ public final class WasmInstance {
 
     private static final long[] NO_RESULT = {};
 
-    /** Takes the place of an address if the module has no line probes. */
-    private static final int NO_PROBES = 0;
-
     private final WasmModule code;
     private final Instance instance;
     /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
-    /** The address of {@code pt_steps}, or {@link #NO_PROBES}. */
-    private final int stepsAddress;
 
-    /** The address of {@code pt_line}, or {@link #NO_PROBES}. */
-    private final int lineAddress;
+    /** The state of the line probes; null if the module has none. */
+    private final @Nullable ProbeVariables probes;
+
     /** The set that receives the numbers of the executed lines; null while tracing is off. */
     private @Nullable BitSet trace;
 
@@ -95,8 +90,8 @@ public final class WasmInstance {
                 .build();
         this.stackPointer =
                 code.hasExport("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
-        this.stepsAddress = code.lineProbes() == null ? NO_PROBES : addressOf("pt_steps");
-        this.lineAddress = code.lineProbes() == null ? NO_PROBES : addressOf("pt_line");
+        LineProbes lineProbes = code.lineProbes();
+        this.probes = lineProbes == null ? null : new ProbeVariables(instance, lineProbes);
     }
 
     /** Adapts a handler to the WebAssembly engine. Without a handler, a call of the import traps. */
@@ -123,12 +118,8 @@ public final class WasmInstance {
     /** The end address of the C globals, excluding the variables of the line probes. */
     public int variablesEnd() {
         int end = addressOf("__data_end");
-        if (!hasProbes()) {
-            return end;
-        }
-        // The probes' variables come last, so the user's globals end at the lowest address of a probe variable.
-        int firstOfProbes = Math.min(stepsAddress, Math.min(lineAddress, addressOf("pt_ran")));
-        return Math.min(end, firstOfProbes);
+        // The probes' variables come after the user's.
+        return probes == null ? end : Math.min(end, probes.lowestAddress());
     }
 
     /**
@@ -147,9 +138,9 @@ public final class WasmInstance {
     private long call(ExportFunction function, long[] arguments) {
         long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
         int outerSteps = 0;
-        if (hasProbes()) {
-            outerSteps = memory().readInt(stepsAddress);
-            memory().writeI32(stepsAddress, LineProbes.STEP_LIMIT);
+        if (probes != null) {
+            outerSteps = probes.remainingSteps();
+            probes.setRemainingSteps(LineProbes.STEP_LIMIT);
         }
         try {
             long[] result = function.apply(arguments);
@@ -157,10 +148,8 @@ public final class WasmInstance {
         } catch (WasmEngineException e) {
             throw toTrap(e);
         } catch (Trap e) {
-            // A Trap comes from Java code that C has called. If that code made a nested call into C, toTrap() has
-            // already added the source line. Such a Trap has the original failure as its cause.
-            boolean hasLine = e.getCause() instanceof Trap || e.getCause() instanceof WasmEngineException;
-            throw hasLine ? e : toTrap(e);
+            // Java code that C has called threw this. If it comes from a nested call into C, it already has its line.
+            throw isFromToTrap(e) ? e : toTrap(e);
         } catch (Unsupported e) {
             // The C code has used a kernel feature that pagetwin does not model. Borrow the message of a Trap, because
             // it includes the source line.
@@ -171,11 +160,34 @@ public final class WasmInstance {
             if (stackPointer != null) {
                 stackPointer.setValue(outerStack);
             }
-            if (hasProbes()) {
-                memory().writeI32(stepsAddress, outerSteps);
-                collectExecutedLines();
+            if (probes != null) {
+                probes.setRemainingSteps(outerSteps);
+                if (trace != null) {
+                    probes.moveExecutedLinesTo(trace);
+                }
             }
         }
+    }
+
+    /** Wraps a failure in a {@link Trap} that has its source line, its reason and the C call stack. */
+    private Trap toTrap(RuntimeException e) {
+        boolean ranOutOfSteps = probes != null && probes.remainingSteps() == 0;
+        // The engine adds details after "out of bounds memory access:". Drop them.
+        String reason = ranOutOfSteps
+                ? "did not return after " + LineProbes.STEP_LIMIT + " lines"
+                : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
+        String location = probes == null ? "" : probes.currentLocation();
+        List<String> functions = code.callStackOf(e);
+        return new Trap(
+                (location.isEmpty() ? "" : location + ": ")
+                        + reason
+                        + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions)),
+                e);
+    }
+
+    /** Whether {@link #toTrap} has made this trap. Such a trap has the original failure as its cause. */
+    private static boolean isFromToTrap(Trap trap) {
+        return trap.getCause() instanceof Trap || trap.getCause() instanceof WasmEngineException;
     }
 
     /**
@@ -185,8 +197,8 @@ public final class WasmInstance {
     public @Nullable BitSet traceLinesInto(@Nullable BitSet executedLines) {
         BitSet previous = trace;
         trace = executedLines;
-        if (executedLines != null) {
-            clearExecutedLines();
+        if (executedLines != null && probes != null) {
+            probes.forgetExecutedLines();
         }
         return previous;
     }
@@ -209,52 +221,5 @@ public final class WasmInstance {
     /** Whether {@link #inspect} is running. */
     public boolean isInspecting() {
         return inspecting;
-    }
-
-    private boolean hasProbes() {
-        return stepsAddress != NO_PROBES;
-    }
-
-    /** Clears the lines' bytes in {@code pt_ran}. */
-    private void clearExecutedLines() {
-        int flagsAddress = addressOf("pt_ran");
-        memory().fill((byte) 0, flagsAddress, flagsAddress + lineCount());
-    }
-
-    private int lineCount() {
-        LineProbes lines = code.lineProbes();
-        return lines == null ? 0 : lines.size();
-    }
-
-    /** Moves the lines that the probes have marked into the trace, if there is one. */
-    private void collectExecutedLines() {
-        BitSet executedLines = trace;
-        if (executedLines != null) {
-            byte[] lineFlags = memory().readBytes(addressOf("pt_ran"), lineCount());
-            // Lines are numbered from 1.
-            for (int i = 1; i < lineFlags.length; i++) {
-                if (lineFlags[i] != 0) {
-                    executedLines.set(i);
-                }
-            }
-            clearExecutedLines();
-        }
-    }
-
-    /** Describes a failure by its source line, its reason and the C call stack. */
-    private Trap toTrap(RuntimeException e) {
-        LineProbes lines = code.lineProbes();
-        boolean ranOutOfSteps = hasProbes() && memory().readInt(stepsAddress) == 0;
-        // The engine adds details after "out of bounds memory access:". Drop them.
-        String reason = ranOutOfSteps
-                ? "did not return after " + LineProbes.STEP_LIMIT + " lines"
-                : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
-        String location = lines == null ? "" : lines.locationOf(memory().readInt(lineAddress));
-        List<String> functions = code.callStackOf(e);
-        return new Trap(
-                (location.isEmpty() ? "" : location + ": ")
-                        + reason
-                        + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions)),
-                e);
     }
 }

@@ -3,6 +3,6 @@
  * dev.pagetwin.checker.csource.wasm.Trap} that names the source line.
  *
  * <p>{@code Clang} compiles and links, {@code LineProbes} instruments, {@code WasmModule} translates to Java bytecode,
- * and {@code Sandbox} is one single-threaded instance.
+ * and {@code WasmInstance} is one single-threaded instance.
  */
 package dev.pagetwin.checker.csource.wasm;

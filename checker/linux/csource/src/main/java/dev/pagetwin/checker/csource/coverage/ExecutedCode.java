@@ -1,0 +1,98 @@
+package dev.pagetwin.checker.csource.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Tells which functions, lines and tokens of the user's C code have run, for {@link UntestedCodeReport}.
+ *
+ * <p>The answers come from <em>probes</em>: numbered calls that pagetwin inserts at the start of each basic block. Some
+ * functions take a count of pages or PTEs. They have one more probe, which fires if the count is above 1.
+ *
+ * <p>The lists of functions and lines leave out the functions of headers that the user's patch does not change.
+ */
+final class ExecutedCode {
+    private final ProbeTable probes;
+
+    /** The numbers of the probes that have fired. */
+    private final Set<Integer> probesHit;
+
+    ExecutedCode(ProbeTable probes, Set<Integer> probesHit) {
+        this.probes = probes;
+        this.probesHit = probesHit;
+    }
+
+    Set<Path> compiledFiles() {
+        return probes.files();
+    }
+
+    Stream<ProbedFunction> calledFunctions() {
+        return probes.functions().filter(ProbedFunction::isReported).filter(this::wasCalled);
+    }
+
+    Stream<ProbedFunction> uncalledFunctions() {
+        return probes.functions().filter(ProbedFunction::isReported).filter(probed -> !wasCalled(probed));
+    }
+
+    private boolean wasCalled(ProbedFunction probed) {
+        return probesHit.contains(probed.firstProbe());
+    }
+
+    /** The functions that take a count and were called, but never with a count above 1. */
+    Stream<ProbedFunction> functionsNeverCalledWithCountAboveOne() {
+        return calledFunctions()
+                .filter(probed -> probed.countParameter() != null)
+                .filter(probed -> !probesHit.contains(probed.batchProbe()));
+    }
+
+    /** The blocks that never ran, although their function was called. Each is named like {@code mteswap.c:57-59}. */
+    Stream<String> linesNotRun() {
+        return linesNotRun(/* onlyChanged= */ false);
+    }
+
+    /** The part of {@link #linesNotRun()} that the patch changes. */
+    Stream<String> changedLinesNotRun() {
+        return linesNotRun(/* onlyChanged= */ true);
+    }
+
+    private Stream<String> linesNotRun(boolean onlyChanged) {
+        List<String> ranges = new ArrayList<>();
+        for (ProbedFunction probed : calledFunctions().toList()) {
+            // Block 0 is the function's entry, which has run.
+            for (int block = 1; block < probed.blocks().size(); block++) {
+                boolean ran = probesHit.contains(probed.probeOfBlock(block));
+                if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
+                    ranges.add(probed.file().getFileName() + ":"
+                            + probed.blocks().get(block).lineRange());
+                }
+            }
+        }
+        return ranges.stream();
+    }
+
+    /**
+     * The tokens of the blocks that ran. Declarations without a value are in no block, but may use a macro, as in
+     * {@code char tags[TAG_BYTES];}. So their tokens are added too, for each function that was called ({@link
+     * Unit#isStructural} selects them).
+     */
+    List<String> tokensThatRan() {
+        List<String> tokens = new ArrayList<>();
+        for (ProbedFunction probed : probes.functions().toList()) {
+            for (int i = 0; i < probed.blocks().size(); i++) {
+                if (probesHit.contains(probed.probeOfBlock(i))) {
+                    tokens.addAll(probed.blocks().get(i).tokens());
+                }
+            }
+            if (wasCalled(probed)) {
+                probed.function().body().stream()
+                        .filter(Unit::isStructural)
+                        .forEach(unit -> tokens.addAll(unit.words()));
+            }
+        }
+        return tokens;
+    }
+}
