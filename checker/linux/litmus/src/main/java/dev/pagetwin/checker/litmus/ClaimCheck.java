@@ -1,10 +1,8 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
-import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -57,10 +55,7 @@ public final class ClaimCheck {
         return unmet;
     }
 
-    /**
-     * Describes a <em>witness</em> for each {@code exists} claim that holds. Such a claim demands that some run matches
-     * it, and a witness is such a run. The shortest witness is described.
-     */
+    /** An {@code exists} claim demands that some run matches it. Describes the shortest such run for each claim. */
     public static List<String> witnessesIn(OutcomeTable<?> table) {
         List<String> statements = new ArrayList<>();
         for (Claim claim : table.test().claims()) {
@@ -84,16 +79,16 @@ public final class ClaimCheck {
         if (!broken.isEmpty()) {
             return base == null ? judgeWithoutBase(broken) : judgeAgainstBase(broken, base);
         }
-        // The "unsettled" cases are all that the claim applies to, except those for which a witness has been found.
+        List<Litmus.Case> cases = onTested.unsettledCases();
         for (Fact fact : claim.facts()) {
-            List<Litmus.Case> unknown = onTested.unsettledCases().stream()
+            List<Litmus.Case> unknown = cases.stream()
                     .filter(testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))
                     .toList();
             if (!unknown.isEmpty()) {
                 return explainUnknownFact(fact, unknown);
             }
         }
-        if (!onTested.unsettledCases().stream().allMatch(tested::isComplete)) {
+        if (!cases.stream().allMatch(tested::isComplete)) {
             return cannotBeJudged(Cause.RUNS_MISSING, "cannot be judged: some runs have no outcome");
         }
         return null;
@@ -123,49 +118,48 @@ public final class ClaimCheck {
                         + (values.isEmpty() ? "" : " for " + values));
     }
 
-    /**
-     * The result for cases that break the claim, when there is no base.
-     *
-     * <p>A test's line {@code any} stands for an arbitrary call, and gives a case for each choice of that call. Some of
-     * these cases may have been skipped because they cannot run. One of them might have had a witness, so an
-     * {@code exists} claim is then not certainly broken.
-     */
+    /** The result for cases that break the claim, when there is no base. */
     private UnmetClaim judgeWithoutBase(List<Litmus.Case> broken) {
         List<Litmus.Case> certainlyBroken = broken.stream()
-                .filter(testCase -> !mayHaveSkippedWitness(testCase))
+                .filter(testCase -> !mayHoldInSkippedCase(testCase))
                 .toList();
-        return certainlyBroken.isEmpty()
-                ? doesNotHold(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", /* run= */ null)
-                : brokenIn(certainlyBroken, releaseRemark(certainlyBroken));
+        if (certainlyBroken.isEmpty()) {
+            return doesNotHold(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", /* run= */ null);
+        }
+        return brokenIn(certainlyBroken, releaseRemark(certainlyBroken));
     }
 
     /**
-     * Whether the claim is an {@code exists}, and a case that differs only in its choice for {@code any} was skipped.
+     * A test's line {@code any} stands for an arbitrary call, and an {@code exists} claim needs to hold for only one
+     * choice of that call. If a choice was skipped because it cannot run here, it might have been that one.
      */
-    private boolean mayHaveSkippedWitness(Litmus.Case testCase) {
-        return claim.kind() == Claim.Kind.EXISTS
-                && test.partlyRunnableFamilies().contains(testCase.valueByVariable());
+    private boolean mayHoldInSkippedCase(Litmus.Case testCase) {
+        return claim.kind() == Claim.Kind.EXISTS && test.hasSkippedChoicesFor(testCase);
     }
 
     /**
-     * The model can imitate several releases of Linux. If it breaks the claim as one release but not as another,
-     * returns a remark that says so. Otherwise returns an empty string.
+     * The model can imitate several releases of Linux, and may break the claim as only some of them. Then this returns
+     * a remark such as " as Linux 6.12; it does as 7.3". Otherwise it returns an empty string.
      */
     private String releaseRemark(List<Litmus.Case> broken) {
-        List<String> releasesThatHold = new ArrayList<>(tested.releases());
-        for (Litmus.Case testCase : broken) {
-            // Keep a release only if the claim is known to hold for this case on that release.
-            releasesThatHold.removeIf(release -> {
-                List<RunOutcome> outcomes = tested.runsOf(testCase).outcomesOn(release);
-                return outcomes.isEmpty() || !claim.isKnownIn(outcomes) || !claim.holdsFor(testCase, outcomes);
-            });
+        List<String> holding = new ArrayList<>();
+        List<String> breaking = new ArrayList<>();
+        for (String release : tested.releases()) {
+            if (broken.stream().allMatch(testCase -> isKnownToHoldOn(release, testCase))) {
+                holding.add(release);
+            } else {
+                breaking.add(release);
+            }
         }
-        if (releasesThatHold.isEmpty()) {
+        if (holding.isEmpty()) {
             return "";
         }
-        List<String> breaking = new ArrayList<>(tested.releases());
-        breaking.removeAll(releasesThatHold);
-        return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", releasesThatHold);
+        return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", holding);
+    }
+
+    private boolean isKnownToHoldOn(String release, Litmus.Case testCase) {
+        List<RunOutcome> outcomes = tested.runsOf(testCase).outcomesOn(release);
+        return !outcomes.isEmpty() && claim.isKnownIn(outcomes) && claim.holdsFor(testCase, outcomes);
     }
 
     /** The result for cases that break the claim, when there is a base. Cases that also break it there are excused. */
@@ -187,38 +181,16 @@ public final class ClaimCheck {
      */
     private UnmetClaim brokenIn(List<Litmus.Case> cases, String remark) {
         Litmus.Case first = cases.get(0);
-        for (Map.Entry<RunOutcome, CaseRuns.Tally> runs :
-                tested.runsOf(first).tallies().entrySet()) {
-            List<RunOutcome> outcome = List.of(runs.getKey());
-            if (claim.kind() != Claim.Kind.ASSUME && claim.isKnownIn(outcome) && !claim.holdsFor(first, outcome)) {
-                return doesNotHold(Cause.BROKEN, cases, remark, breakingRun(first, runs.getValue()));
-            }
-        }
-        return doesNotHold(Cause.BROKEN, cases, remark, /* run= */ null);
-    }
-
-    /** Describes a run that breaks the claim. The run is reported as failing at the last call that the claim names. */
-    private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
-        int lastNamedCall = 0;
-        for (Fact fact : claim.facts()) {
-            // A fact has the index of its call in the file. Convert that twice: the calls that replace an "any" line
-            // shift the later calls of the case, and the run may have added or moved calls too.
-            int indexInCase = testCase.anyChoice().indexInProgram(fact.call());
-            int numberInRun = run.variant().callNumbers().get(indexInCase);
-            lastNamedCall = Math.max(lastNamedCall, numberInRun);
-        }
-        // If a test preempts a call at each point in turn (delay=*), its runs start from a VM snapshot that was taken
-        // just before that call.
-        int preemptedCall = run.variant().sweptDelayCall();
-        int callsBeforeSnapshot = preemptedCall == Program.NO_CALL ? 0 : preemptedCall;
-        return new BreakingRun(run.program(), lastNamedCall, callsBeforeSnapshot);
+        boolean isPrecondition = claim.kind() == Claim.Kind.ASSUME;
+        BreakingRun run = isPrecondition ? null : BreakingRun.findAmong(tested.runsOf(first), first, claim);
+        return doesNotHold(Cause.BROKEN, cases, remark, run);
     }
 
     /** The result for a claim that does not hold in these cases. {@code remark} is appended to its message. */
     private UnmetClaim doesNotHold(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
         String values = "";
         if (namesCases) {
-            // If no choice for "any" has given a witness, listing the choices would say nothing. Name only the values.
+            // If one choice for "any" would have been enough, then all have failed, and listing them would say nothing.
             values = onTested.needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
         }
         String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + remark;

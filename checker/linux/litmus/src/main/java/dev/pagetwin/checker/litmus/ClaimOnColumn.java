@@ -8,32 +8,60 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the cases of a litmus test that break one {@link Claim} (an assertion), and the cases that satisfy it.
- * {@link ClaimCheck} turns the findings into messages.
+ * Judges one {@link Claim} (an assertion) of a litmus test by the runs in one {@link Column}: those on one kernel, or
+ * on pagetwin's model. {@link ClaimCheck} turns the findings into messages.
  *
- * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. Each run of a
- * case has an <em>outcome</em>, made of <em>facts</em> such as a call's result. A fact can be unknown. The
- * {@link Column} holds the runs on one kernel, or on pagetwin's model.
- *
- * <p>A test's line {@code any} stands for an arbitrary call. The cases that differ only in the choice of that call are
- * a <em>family</em>. Without {@code any}, each case is its own family. The kinds of claim are judged as follows:
+ * <p>A litmus test is a short program of system calls, and a <em>case</em> is one concrete version of it. For example,
+ * a test has a variable {@code n} that is 1 or 2, and a line {@code any} that can be any of 50 calls. That gives 100
+ * cases, in two <em>families</em>: the 50 cases with {@code n=1}, and the 50 with {@code n=2}.
  *
  * <ul>
- *   <li>{@code require} and {@code forbid} must hold in every case.
- *   <li>{@code exists} needs one <em>witness</em> in each family: a case in which the claim holds.
- *   <li>{@code assume} states an <em>assumption</em>, a precondition of the test. A case that does not meet the
- *       assumptions is ignored by the other claims: it neither breaks them, nor is it a witness.
+ *   <li>A {@code require} or {@code forbid} claim must hold in all 100 cases.
+ *   <li>An {@code exists} claim must hold in one case of each family. Such a case is a <em>witness</em>.
+ *   <li>An {@code assume} claim is a precondition of the test. The other claims ignore a case that does not meet it.
  * </ul>
+ *
+ * <p>The <em>outcome</em> of a run has the values that its calls have reported. A value can be unknown, for example if
+ * the kernel does not report it.
  */
 record ClaimOnColumn(Litmus test, Claim claim, Column column) {
+    List<Litmus.Case> applicableCases() {
+        return test.cases().stream().filter(claim::appliesTo).toList();
+    }
+
+    /** The applicable cases, without the families for which a witness has already proved the claim. */
+    List<Litmus.Case> unsettledCases() {
+        List<Litmus.Case> remaining = new ArrayList<>();
+        for (List<Litmus.Case> family : Litmus.families(applicableCases())) {
+            boolean isProved = needsOneWitness() && family.stream().anyMatch(this::isWitness);
+            if (!isProved) {
+                remaining.addAll(family);
+            }
+        }
+        return remaining;
+    }
+
     /**
-     * The cases that break the claim. A family does not break an {@code exists} claim while a run is missing or a fact
-     * is unknown, because that run might have been a witness.
+     * Whether one witness proves the claim for its whole family. Besides {@code exists}, that is true of {@code assume}
+     * in a test with {@code any}. There the precondition just selects the interesting cases, so one of them is enough.
      */
+    boolean needsOneWitness() {
+        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAnyLine());
+    }
+
+    /** Whether the claim holds in a case, and the case meets the test's preconditions. */
+    private boolean isWitness(Litmus.Case testCase) {
+        List<RunOutcome> known = knownOutcomes(testCase);
+        return !known.isEmpty() && claim.holdsFor(testCase, known) && meetsPreconditions(testCase);
+    }
+
+    /** The cases that break the claim. */
     List<Litmus.Case> breakingCases() {
         List<Litmus.Case> breaking = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(unsettledCases())) {
-            boolean mayHideWitness = claim.kind() == Claim.Kind.EXISTS && !isFullyKnown(family);
+            // A missing run, or a run with an unknown value, might have made its case a witness.
+            boolean mayHideWitness =
+                    claim.kind() == Claim.Kind.EXISTS && !family.stream().allMatch(this::isFullyKnown);
             if (!mayHideWitness) {
                 family.stream().filter(this::breaks).forEach(breaking::add);
             }
@@ -41,82 +69,43 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         return breaking;
     }
 
-    /**
-     * The cases that must still be judged. These are the cases that the claim applies to. If the claim needs only one
-     * witness, the families that have a witness are left out.
-     */
-    List<Litmus.Case> unsettledCases() {
-        List<Litmus.Case> unsettled = new ArrayList<>();
-        for (List<Litmus.Case> family : Litmus.families(applicableCases())) {
-            boolean isSettled = needsOneWitness() && family.stream().anyMatch(this::isWitness);
-            if (!isSettled) {
-                unsettled.addAll(family);
+    private boolean breaks(Litmus.Case testCase) {
+        if (claim.holdsFor(testCase, knownOutcomes(testCase))) {
+            return false;
+        }
+        return claim.kind() == Claim.Kind.ASSUME || meetsPreconditions(testCase);
+    }
+
+    boolean isShownToHold(Litmus.Case testCase) {
+        return isFullyKnown(testCase) && claim.holdsFor(testCase, outcomesOf(testCase));
+    }
+
+    /** Whether no run of a case is missing, and every run knows all values that the claim is about. */
+    private boolean isFullyKnown(Litmus.Case testCase) {
+        return column.isComplete(testCase) && claim.isKnownIn(outcomesOf(testCase));
+    }
+
+    /** Whether a case is known to meet the test's {@code assume} lines. */
+    private boolean meetsPreconditions(Litmus.Case testCase) {
+        List<RunOutcome> outcomes = outcomesOf(testCase);
+        for (Claim precondition : test.preconditionsOf(testCase)) {
+            boolean makesNamedCalls = precondition.appliesTo(testCase);
+            if (!makesNamedCalls || !precondition.isKnownIn(outcomes) || !precondition.holdsFor(testCase, outcomes)) {
+                return false;
             }
         }
-        return unsettled;
+        return true;
     }
 
-    List<Litmus.Case> applicableCases() {
-        return test.cases().stream().filter(claim::appliesTo).toList();
-    }
-
-    /**
-     * Whether one witness settles the claim for its whole family. This is true of {@code exists}. In a test with
-     * {@code any}, it is also true of {@code assume}: the assumption just selects the interesting cases, so one case
-     * that meets it is enough.
-     */
-    boolean needsOneWitness() {
-        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAnyLine());
-    }
-
-    /** Whether the case meets the test's assumptions, and the claim holds in its known outcomes. */
-    private boolean isWitness(Litmus.Case testCase) {
-        List<RunOutcome> known = knownOutcomes(testCase);
-        return !known.isEmpty()
-                && claim.holdsFor(testCase, known)
-                && meetsAssumptions(testCase, column.runsOf(testCase).outcomes());
-    }
-
-    /** The outcomes of a case in which all facts of the claim are known. */
+    /** The outcomes of a case that know all values that the claim is about. */
     private List<RunOutcome> knownOutcomes(Litmus.Case testCase) {
-        return column.runsOf(testCase).outcomes().stream()
+        return outcomesOf(testCase).stream()
                 .filter(outcome -> claim.isKnownIn(List.of(outcome)))
                 .toList();
     }
 
-    /**
-     * Whether the outcomes of a case meet the test's assumptions. An {@code assume} line may be restricted to some
-     * values of the test's variables, and is ignored for a case with other values. Otherwise the case must make the
-     * calls that the line names, their facts must be known, and the line must hold.
-     */
-    private boolean meetsAssumptions(Litmus.Case testCase, List<RunOutcome> outcomes) {
-        return test.claims().stream()
-                .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.hasValuesAmong(other.selectedValues()))
-                .allMatch(assumption -> assumption.appliesTo(testCase)
-                        && assumption.isKnownIn(outcomes)
-                        && assumption.holdsFor(testCase, outcomes));
-    }
-
-    /** Whether no run of a family is missing, and the claim's facts are known in every run. */
-    private boolean isFullyKnown(List<Litmus.Case> family) {
-        return family.stream()
-                .allMatch(testCase -> column.isComplete(testCase)
-                        && claim.isKnownIn(column.runsOf(testCase).outcomes()));
-    }
-
-    /** Whether a case breaks the claim. If the case does not meet the assumptions, it can break only an assumption. */
-    private boolean breaks(Litmus.Case testCase) {
-        List<RunOutcome> outcomes = column.runsOf(testCase).outcomes();
-        if (claim.holdsFor(testCase, knownOutcomes(testCase))) {
-            return false;
-        }
-        return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);
-    }
-
-    /** Whether the claim certainly holds for a case: no run is missing, the facts are known, and they satisfy it. */
-    boolean isShownToHold(Litmus.Case testCase) {
-        List<RunOutcome> outcomes = column.runsOf(testCase).outcomes();
-        return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holdsFor(testCase, outcomes);
+    private List<RunOutcome> outcomesOf(Litmus.Case testCase) {
+        return column.runsOf(testCase).outcomes();
     }
 
     /**

@@ -18,11 +18,16 @@ import java.util.stream.Stream;
  * Parses the assertions ({@link Claim}s) of a litmus test, and its {@code show} lines, which name values to print.
  *
  * <p>A litmus test is a file with a short list of system calls. It has one <em>case</em>, a concrete program, for each
- * combination of values of its variables. A {@link Fact} is something that a call reports: {@code 5:tag} is the tag
- * that call 5 reads. A <em>measure</em> is a fact that is a cost or a counter, such as {@code 5:faults}.
+ * combination of values of its variables. For example, this claim says that call 5 never reads tag 0 if the variable
+ * {@code n} is 1 to 3:
  *
- * <p>The claim {@code forbid n=1..3 5:tag=0} says that call 5 never reads tag 0 if the variable {@code n} is 1 to 3.
- * The word {@code n=1..3} selects cases. The word {@code 5:tag=0} is a <em>term</em>.
+ * <pre>
+ * forbid     the kind of claim
+ * n=1..3     a selection of cases                                     addSelection
+ * 5:tag=0    a term, which consists of                                parseTerm
+ *   5:tag      a {@link Fact}: something that a call reports                  parseFact
+ *   =0         a relation, with values or another fact as operand     parseValues, parseComparedFact
+ * </pre>
  *
  * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that the call
  * reports the fact, and that the fact can have the value. Each text that is passed to {@code rejectUnless} or
@@ -40,10 +45,7 @@ record ClaimParser(
         Set<Integer> anyLines,
         List<Litmus.Case> cases,
         Sizes sizes) {
-    /**
-     * A term: {@code CALL:FACT}, {@code CALL:!FACT}, or either with a relation and values, as in {@code 5:faults<=2}.
-     * As the name of a fact, {@code cont} is not a size, but the contiguous bit of a PTE.
-     */
+    /** A term: {@code CALL:FACT}, {@code CALL:!FACT}, or either with a relation and values: {@code 5:faults<=2}. */
     private static final Pattern TERM =
             Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
 
@@ -58,8 +60,8 @@ record ClaimParser(
                 addSelection(word, selectedValues);
             }
         }
-        // A claim needs at least one term. The error is reported at the end of the line.
-        LitmusWord.wordOrEndOfLine(words, words.size()).rejectUnless(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
+        LitmusWord endOfLine = LitmusWord.wordOrEndOfLine(words, words.size());
+        endOfLine.rejectUnless(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
         List<Litmus.Case> selectedCases = cases.stream()
                 .filter(testCase -> testCase.hasValuesAmong(selectedValues))
@@ -78,16 +80,25 @@ record ClaimParser(
         if (sides.length < 2 || declared == null || selectedValues.containsKey(variable)) {
             throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
         }
+        List<String> values = word.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(sides[1])));
         List<String> chosen = new ArrayList<>();
-        for (String value : word.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
-            // The value must be spelled as in the variable's "for" line. The range of "for n in 1..cont" was expanded
-            // to plain numbers. So for "n=cont" to match, cont has to be converted to a number too.
-            String spelling =
-                    declared.contains(value) ? value : word.withErrorsHere(() -> sizes.evaluateAsPages(value));
-            word.rejectUnless(declared.contains(spelling), "values among " + Ranges.text(declared));
-            chosen.add(spelling);
+        for (String value : values) {
+            chosen.add(findDeclaredValue(word, value, declared));
         }
         selectedValues.put(variable, chosen);
+    }
+
+    /**
+     * Finds a value among those of the variable's {@code for} line. For example, {@code for n in 1..cont} may have
+     * declared the numbers 1 to 16. Then the value {@code cont} is found as 16.
+     */
+    private String findDeclaredValue(LitmusWord word, String value, List<String> declared) {
+        if (declared.contains(value)) {
+            return value;
+        }
+        String number = word.withErrorsHere(() -> sizes.evaluateAsPages(value));
+        word.rejectUnless(declared.contains(number), "values among " + Ranges.text(declared));
+        return number;
     }
 
     /**
@@ -102,7 +113,7 @@ record ClaimParser(
                 .toList();
     }
 
-    /** Parses a term. Its values may contain variables, so they are computed for each selected case. */
+    /** Parses a word such as {@code 5:tag=0}. */
     private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> selectedCases) {
         Matcher parts = TERM.matcher(word.text());
         word.rejectUnless(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
@@ -113,27 +124,31 @@ record ClaimParser(
         word.rejectUnless(
                 relation == Claim.Relation.EQUAL || fact.type().isNumeric(),
                 "=, since " + fact.name() + " is no number");
-        // A bare fact, such as 5:cont, means 5:cont=yes.
+        // A bare fact, such as 5:dirty, means 5:dirty=yes.
         String operand = Objects.requireNonNullElse(parts.group("values"), RunOutcome.YES);
         boolean isOperandAFact = operand.contains(":"); // as in 5:tag=3:tag
         if (isOperandAFact) {
-            return new Claim.Term(
-                    fact,
-                    negated,
-                    relation,
-                    /* valuesByVariables= */ Map.of(),
-                    parseComparedFact(word, fact, operand, selectedCases));
+            Fact compared = parseComparedFact(word, fact, operand, selectedCases);
+            return new Claim.Term(fact, negated, relation, /* valuesByVariables= */ Map.of(), compared);
         }
-        // Many cases have the same operand after their variables are replaced. This cache parses each text only once.
-        Map<String, List<String>> valuesByText = new HashMap<>();
-        // The term's values in each case. A case is identified by the values of its variables.
+        Map<Map<String, String>, List<String>> values = parseValuesByCase(word, fact, relation, operand, selectedCases);
+        return new Claim.Term(fact, negated, relation, values, /* comparedFact= */ null);
+    }
+
+    /**
+     * Parses an operand once for each case, because it may contain variables. For example, {@code $n} gives
+     * {@code [1]} for the case {@code {n=1}}, and {@code [2]} for the case {@code {n=2}}.
+     */
+    private Map<Map<String, String>, List<String>> parseValuesByCase(
+            LitmusWord word, Fact fact, Claim.Relation relation, String operand, List<Litmus.Case> selectedCases) {
         Map<Map<String, String>, List<String>> byCase = new HashMap<>();
+        Map<String, List<String>> cacheByText = new HashMap<>(); // many cases have the same text
         for (Litmus.Case testCase : selectedCases) {
             String text = withVariablesReplaced(word, operand, testCase);
-            List<String> values = valuesByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
+            List<String> values = cacheByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
             byCase.put(testCase.valueByVariable(), values);
         }
-        return new Claim.Term(fact, negated, relation, byCase, /* comparedFact= */ null);
+        return byCase;
     }
 
     private static String withVariablesReplaced(LitmusWord word, String operand, Litmus.Case testCase) {
@@ -167,8 +182,8 @@ record ClaimParser(
         String[] sides = text.split(":", 2);
         Fact right = parseFact(word, sides[0], sides[1], selectedCases);
         word.rejectUnless(left.type() == right.type(), "two facts of one kind");
-        // A call has a single result, and a single value of each measure. Other facts have a value for each page. They
-        // are compared page by page, so the two calls must have the same type and length.
+        // A call has a single result, and a single value of each measure (a cost or counter, such as 5:faults). Other
+        // facts are compared page by page, so the two calls must have the same type and length.
         boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
         for (Litmus.Case testCase : selectedCases) {
             Call first = testCase.program().calls().get(left.call());
@@ -205,9 +220,14 @@ record ClaimParser(
                 reported.contains(fact.name()),
                 "a fact of " + call.type().text() + ": " + String.join(", ", reported) + "; or a measure: "
                         + CallMeasure.NAMES);
-        // The argument fail-nth makes an allocation of the call fail. Some calls are then repeated, and so have no
-        // single result to check.
-        if (fact.type() == Fact.Type.RESULT && Variant.isRetriedAfterInjectedFailure(program, call)) {
+        if (fact.type() == Fact.Type.RESULT) {
+            checkNotRetried(word, call, program);
+        }
+    }
+
+    /** The argument fail-nth makes an allocation fail. Some calls are then repeated, and so have no single result. */
+    private static void checkNotRetried(LitmusWord word, Call call, Program program) {
+        if (Variant.isRetriedAfterInjectedFailure(program, call)) {
             // On a kernel, the setting unchecked=yes prevents the repetition of most calls. If it would here, say so.
             String onKernels = Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call)
                     ? ""

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * Compares what one litmus test does on several kernels and designs, which are the columns of a {@link JointTable}. A
@@ -12,18 +11,15 @@ import java.util.function.Predicate;
  * implementation that runs on pagetwin's model ({@link Column#isModel}).
  *
  * <p>Each run of a case has an <em>outcome</em>, made of <em>facts</em> such as a call's result or a bit of a PTE. The
- * model and the kernels cannot report the same facts. So if a design is among the columns, the facts that only some
- * columns know are <em>hidden</em>: they are neither shown nor compared.
+ * model and the kernels cannot report the same facts. For example, a kernel reports {@code tag=1 young=yes}, and a
+ * design reports {@code tag=1 young=unknown}. These two outcomes should share a row of the table. So if a design is
+ * among the columns, a fact such as {@code young} is <em>hidden</em>: it is neither shown nor compared.
  *
  * @param columns the designs, followed by the kernels
  * @param hidden the hidden facts
  */
 record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
-    /**
-     * Finds the facts to hide. A fact is hidden if some outcomes of a case know it and others do not. Otherwise
-     * outcomes that really agree would get separate rows in the table. A fact is never hidden if the test asks for it
-     * by name, or if it is among {@code alwaysShown}.
-     */
+    /** Compares these columns. It never hides a fact that the test asks for by name, or one of {@code alwaysShown}. */
     static ColumnComparison of(Litmus test, List<Column> columns, Set<Fact> alwaysShown) {
         if (!hasDesign(columns)) {
             return new ColumnComparison(columns, /* hidden= */ Set.of());
@@ -33,9 +29,7 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
             List<RunOutcome> outcomes = new ArrayList<>();
             columns.forEach(column -> outcomes.addAll(column.runsOf(testCase).outcomes()));
             for (Fact fact : Fact.allIn(outcomes)) {
-                boolean isMissingSomewhere = !outcomes.stream().allMatch(fact::isIn);
-                boolean isPartlyUnknown = fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes);
-                if (isMissingSomewhere || isPartlyUnknown) {
+                if (isKnownOnlyInSome(fact, outcomes)) {
                     hidden.add(fact);
                 }
             }
@@ -43,6 +37,12 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
         test.cases().forEach(testCase -> testCase.factsNamedInFile().forEach(hidden::remove));
         hidden.removeAll(alwaysShown);
         return new ColumnComparison(columns, hidden);
+    }
+
+    private static boolean isKnownOnlyInSome(Fact fact, List<RunOutcome> outcomes) {
+        boolean isMissingSomewhere = !outcomes.stream().allMatch(fact::isIn);
+        boolean isPartlyUnknown = fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes);
+        return isMissingSomewhere || isPartlyUnknown;
     }
 
     private static boolean hasDesign(List<Column> columns) {
@@ -93,31 +93,36 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
 
     /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
     private boolean hasOutcomeMissingFrom(Litmus.Case testCase, Column column, Column other) {
-        for (RunOutcome outcome : comparableOutcomes(testCase, column, other)) {
-            // With a design in the table, an unknown fact matches any value. Kernels alone must match exactly.
-            Predicate<RunOutcome> same =
-                    hasDesign(columns) ? outcome.without(hidden)::agreesWhereKnown : outcome::equals;
-            if (comparableOutcomes(testCase, other, column).stream().noneMatch(same)) {
-                return true;
-            }
+        List<RunOutcome> outcomes = outcomesToCompare(testCase, column, other);
+        List<RunOutcome> otherOutcomes = outcomesToCompare(testCase, other, column);
+        return outcomes.stream().anyMatch(outcome -> !isAmong(outcome, otherOutcomes));
+    }
+
+    /** With a design in the table, an unknown fact matches any value. Kernels alone must match exactly. */
+    private boolean isAmong(RunOutcome outcome, List<RunOutcome> others) {
+        if (!hasDesign(columns)) {
+            return others.contains(outcome);
         }
-        return false;
+        RunOutcome shown = outcome.without(hidden);
+        return others.stream().anyMatch(shown::agreesWhereKnown);
     }
 
     /**
-     * The outcomes of {@code column} that are compared with {@code other}. The model can imitate several Linux
-     * releases. If {@code other} is a kernel of one of these releases, only the outcomes for that release count.
+     * The outcomes of {@code column} that are compared with {@code other}: usually all. But the model can imitate
+     * several Linux releases. If it imitates 6.12 and {@code other} is a 6.12 kernel, only the outcomes for 6.12 count.
      */
-    private static List<RunOutcome> comparableOutcomes(Litmus.Case testCase, Column column, Column other) {
-        String release = other.releases().get(0);
+    private static List<RunOutcome> outcomesToCompare(Litmus.Case testCase, Column column, Column other) {
         CaseRuns runs = column.runsOf(testCase);
-        boolean followsKernelsRelease = !other.isModel() && column.releases().contains(release);
-        return followsKernelsRelease ? runs.outcomesOn(release) : runs.outcomes();
+        if (other.isModel()) {
+            return runs.outcomes();
+        }
+        String kernelRelease = other.releases().get(0); // a kernel has only one
+        return column.releases().contains(kernelRelease) ? runs.outcomesOn(kernelRelease) : runs.outcomes();
     }
 
     /**
-     * Whether a row of the table seems to be missing from some column, but only because of unknown facts. For example,
-     * a kernel reports {@code tag=1 young=yes}, and the model reports {@code tag=1 young=unknown}. The model's row then
+     * Whether a row of the table seems to be missing from some column, but only because of unknown facts. If the test
+     * asks for {@code young}, the two outcomes in the class comment's example get separate rows. The design's row then
      * has a count of 0 in the kernel's column, although the two do not really differ.
      *
      * @param shown the row's outcome, without the hidden facts

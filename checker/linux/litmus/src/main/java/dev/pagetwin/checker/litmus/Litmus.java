@@ -48,8 +48,8 @@ import java.util.stream.Collectors;
  * @param callTexts the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
  * @param claims the lines {@code require}, {@code forbid}, {@code exists} and {@code assume}
- * @param partlyRunnableFamilies the families of which only some cases can run. A family is identified by the values of
- *     its variables
+ * @param partlyRunnableFamilies the families in which some choices for {@code any} were skipped, because they cannot
+ *     run. Each family is given by the values of its variables, such as {@code {n=1}}
  */
 public record Litmus(
         String name,
@@ -97,10 +97,7 @@ public record Litmus(
             this(valueByVariable, program, sweptFailureCall, sweptDelayCall, facts, AnyChoice.NONE);
         }
 
-        /**
-         * The program without its read-back. The read-back exists only in a test with {@code any}: there, each case
-         * ends with extra calls that read all pages. For other tests, this returns the whole program.
-         */
+        /** In a test with {@code any}, a case ends with extra reads of all pages. Returns the program without them. */
         public Program withoutReadBack() {
             if (!anyChoice.hasAnyLine()) {
                 return program;
@@ -145,17 +142,22 @@ public record Litmus(
          */
         public boolean isComparableAcrossBuilds() {
             for (int i = 0; i < program.calls().size(); i++) {
-                Call call = program.calls().get(i);
-                boolean hasFixedFailure = call.has(Arg.FAIL_NTH) && i != sweptFailureCall;
-                // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*. The
-                // argument resume= is a fixed delay too: the time until the preempted thread goes on.
-                boolean racesOrIsKilled = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
-                boolean hasFixedDelay = (racesOrIsKilled && i != sweptDelayCall) || call.has(Arg.RESUME);
-                if (hasFixedFailure || hasFixedDelay) {
+                boolean hasFixedFailure = program.calls().get(i).has(Arg.FAIL_NTH) && i != sweptFailureCall;
+                if (hasFixedFailure || hasFixedDelay(i)) {
                     return false;
                 }
             }
             return true;
+        }
+
+        private boolean hasFixedDelay(int index) {
+            Call call = program.calls().get(index);
+            if (call.has(Arg.RESUME)) {
+                return true; // resume= is the time until a preempted thread goes on
+            }
+            // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*.
+            boolean racesOrIsKilled = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
+            return racesOrIsKilled && index != sweptDelayCall;
         }
 
         /**
@@ -214,6 +216,11 @@ public record Litmus(
         return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, partlyRunnable);
     }
 
+    /** Whether this case's family had further choices for {@code any}, which were skipped because they cannot run. */
+    boolean hasSkippedChoicesFor(Case testCase) {
+        return partlyRunnableFamilies.contains(testCase.valueByVariable());
+    }
+
     /**
      * Whether the {@code setup} line, which has the kernel's settings, names a swap device. This looks at the text,
      * because the default is zram: after parsing, {@code swap=zram} looks the same as no {@code swap=} at all.
@@ -232,23 +239,20 @@ public record Litmus(
         return !cases.isEmpty() && cases.get(0).anyChoice.hasAnyLine();
     }
 
-    /**
-     * Whether an outcome is known to break a precondition of the test, an {@code assume} line. It also breaks the line
-     * if the case does not make a call that the line names. That happens if the call chosen for {@code any} has made
-     * the named call impossible.
-     */
+    /** The {@code assume} lines for a case. A line such as {@code assume n=1 ...} is only for the cases with n=1. */
+    List<Claim> preconditionsOf(Case testCase) {
+        return claims.stream()
+                .filter(claim -> claim.kind() == Claim.Kind.ASSUME && testCase.hasValuesAmong(claim.selectedValues()))
+                .toList();
+    }
+
+    /** Whether an outcome is known to break a precondition of the test, an {@code assume} line. */
     public boolean breaksAssumption(Case testCase, RunOutcome outcome) {
         List<RunOutcome> outcomes = List.of(outcome);
-        for (Claim claim : claims) {
-            // Only the assume lines that apply to this case's values count.
-            if (claim.kind() != Claim.Kind.ASSUME || !testCase.hasValuesAmong(claim.selectedValues())) {
-                continue;
-            }
+        for (Claim claim : preconditionsOf(testCase)) {
+            // The line may name a call that the case does not make, for example after "any" has become an exit.
             boolean lacksNamedCall = !claim.appliesTo(testCase);
-            if (lacksNamedCall) {
-                return true;
-            }
-            if (claim.isKnownIn(outcomes) && !claim.holdsFor(testCase, outcomes)) {
+            if (lacksNamedCall || (claim.isKnownIn(outcomes) && !claim.holdsFor(testCase, outcomes))) {
                 return true;
             }
         }
@@ -266,24 +270,23 @@ public record Litmus(
     }
 
     /**
-     * Describes a set of cases for a message, by the values of their variables and by the calls chosen for {@code any}.
-     * Empty if the test has neither variables nor {@code any}.
+     * Describes a set of cases for a message, such as {@code n=1,2 any: fork; n=3 any: mlock}. Empty if the test has
+     * neither variables nor {@code any}.
      */
     public String describe(List<Case> described) {
         if (!hasAnyLine()) {
             return describeValues(described);
         }
-        // Families with the same chosen calls share one entry, as in "n=1,2 any: fork; n=3 any: mlock". The map has the
-        // first case of each family, which is enough to get the family's values.
-        Map<String, List<Case>> byChoices = new LinkedHashMap<>();
+        // Families with the same chosen calls share one entry. One case of a family is enough to get its values.
+        Map<String, List<Case>> firstCasesByChoices = new LinkedHashMap<>();
         for (List<Case> family : families(described)) {
             String choices =
                     AnyChoice.describe(family.stream().map(Case::anyChoice).toList());
-            byChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
+            firstCasesByChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
         }
-        StringJoiner text = new StringJoiner("; ");
-        byChoices.forEach((choices, firstCases) -> text.add((describeValues(firstCases) + " " + choices).strip()));
-        return text.toString();
+        StringJoiner entries = new StringJoiner("; ");
+        firstCasesByChoices.forEach((choices, first) -> entries.add((describeValues(first) + " " + choices).strip()));
+        return entries.toString();
     }
 
     /** Groups cases into families. The cases of a family differ only in their choice of {@code any}. */
