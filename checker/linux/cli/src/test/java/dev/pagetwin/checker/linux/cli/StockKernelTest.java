@@ -61,7 +61,7 @@ class StockKernelTest {
     }
 
     private static String read(Runner runner, String path) {
-        return runner.vm().read(path).text().strip();
+        return runner.vm().read(path).allText().strip();
     }
 
     @Test

@@ -95,11 +95,11 @@ final class BootedVms {
         Failure failure = Crashes.find(vm.bootTrace(), Failure.NO_CALL, noSymbols::stack);
         if (failure != null) {
             vm.close();
-            throw new Runner.Crash(failure, vm.bootTrace().errors());
+            throw new Runner.Crash(failure, vm.bootTrace().executorErrors());
         }
         // The errors of a boot with the default settings are reported by Runner.bootErrors() instead.
         if (!settings.equals(Runner.DEFAULT_SETUP)) {
-            errorsBetweenPrograms.addAll(vm.bootTrace().errors());
+            errorsBetweenPrograms.addAll(vm.bootTrace().executorErrors());
         }
         return vm;
     }

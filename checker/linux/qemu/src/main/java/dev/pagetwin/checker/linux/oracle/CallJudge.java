@@ -90,7 +90,7 @@ final class CallJudge {
         this.prefixes = prefixes;
         // If this trace continues a paused trace with the same setup, start from the cached judgement of the paused
         // trace.
-        Trace earlier = trace.earlier();
+        Trace earlier = trace.beforePause();
         Prefix cached = earlier == null ? null : prefixes.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
             this.passed = cached;
@@ -113,7 +113,7 @@ final class CallJudge {
         Trace.Completion setup = trace.completion(SETUP_CALL);
         // The setup has not returned, or has failed.
         if (setup == null || setup.seen().result() != 0) {
-            if (!trace.errors().isEmpty()) {
+            if (!trace.executorErrors().isEmpty()) {
                 return abandonedByExecutor();
             }
             // Add a hint for a common cause: the program asks for the largest hugetlb pages, but not for more RAM.
@@ -128,7 +128,7 @@ final class CallJudge {
                 return earlyEnd;
             }
         }
-        if (!trace.errors().isEmpty()) {
+        if (!trace.executorErrors().isEmpty()) {
             return abandonedByExecutor();
         }
         if (trace.end() == Trace.End.PAUSED) {
@@ -280,7 +280,7 @@ final class CallJudge {
         // of the kernel. A wait status has the exit code in its second byte.
         boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
         boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
-        boolean executorHadError = !trace.errors().isEmpty();
+        boolean executorHadError = !trace.executorErrors().isEmpty();
         if (executorHadError && !diedUnexpectedly) {
             return abandonedByExecutor();
         }
@@ -302,7 +302,7 @@ final class CallJudge {
 
     /** Abandons the run because of an error in the executor's own work: the calls may not have been made as written. */
     private Outcome abandonedByExecutor() {
-        return abandoned(trace.errors().get(0).toString());
+        return abandoned(trace.executorErrors().get(0).toString());
     }
 
     /** The outcome of a run that neither passes nor fails. */

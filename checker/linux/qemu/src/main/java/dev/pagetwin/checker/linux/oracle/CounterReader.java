@@ -40,10 +40,10 @@ final class CounterReader {
         if (afterSetup.hasCrashed()) {
             return CounterReading.ofCrash(afterSetup.failure());
         }
-        runner.errorsBetweenPrograms().addAll(afterSetup.trace().errors());
+        runner.errorsBetweenPrograms().addAll(afterSetup.trace().executorErrors());
         Trace deferredWork = runner.vm().settle();
         Failure crash = runner.traceJudge().findFailureOutsideCalls(deferredWork);
-        runner.errorsBetweenPrograms().addAll(deferredWork.errors());
+        runner.errorsBetweenPrograms().addAll(deferredWork.executorErrors());
         return crash == null ? readSettled(runner, deferredWork.console()) : CounterReading.ofCrash(crash);
     }
 
@@ -80,11 +80,11 @@ final class CounterReader {
             return "";
         }
         Trace trace = runner.vm().read(path);
-        trace.addCoverageTo(runner.coverage());
-        errors.addAll(trace.errors());
+        trace.addCoverageSincePauseTo(runner.coverage());
+        errors.addAll(trace.executorErrors());
         Failure found =
                 Crashes.find(trace, Failure.NO_CALL, stack -> runner.symbols().stack(stack));
         crash = found == null ? null : found.whileReading(path);
-        return trace.text();
+        return trace.allText();
     }
 }

@@ -155,7 +155,7 @@ final class Crashes {
         boolean spins = trace.stalledStack().length > 0;
         // /proc/PID/stack puts "[<0>]" before each frame.
         String stack =
-                spins ? symbolize.apply(trace.stalledStack()) : trace.text().replace("[<0>]", "");
+                spins ? symbolize.apply(trace.stalledStack()) : trace.allText().replace("[<0>]", "");
         String message = spins
                 ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
                 : "a call sleeps forever";

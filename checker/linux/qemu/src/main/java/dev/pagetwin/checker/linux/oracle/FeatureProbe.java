@@ -68,8 +68,8 @@ public final class FeatureProbe {
 
     private static Probed probeAll(Runner runner) {
         Vm vm = runner.vm();
-        String release = vm.read("/proc/sys/kernel/osrelease").text().strip();
-        boolean countsSlabsExactly = vm.read(LeakCounter.SLAB_DEBUGGING).text().startsWith("1");
+        String release = vm.read("/proc/sys/kernel/osrelease").allText().strip();
+        boolean countsSlabsExactly = vm.read(LeakCounter.SLAB_DEBUGGING).allText().startsWith("1");
         // The loop below fills in the missing features.
         Capabilities found =
                 new Capabilities(release, vm.pageSize(), /* missing= */ new TreeMap<>(), countsSlabsExactly);
@@ -171,7 +171,7 @@ public final class FeatureProbe {
         if (abandoned != null) {
             // The probe has ended early. If the executor (our program in the guest) has reported an error, the feature
             // counts as missing. Otherwise it counts as present, and the search will report that programs end early.
-            return outcome.trace().errors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
+            return outcome.trace().executorErrors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         boolean canCompareCounter = !outcome.hasCrashed() && !counterLineBefore.isEmpty();
@@ -210,7 +210,7 @@ public final class FeatureProbe {
     /** Returns why hibernation cannot be tested, or null if it can. */
     private static @Nullable Reason whyNoHibernation(Capabilities found, Runner runner) {
         runner.reset(DEFAULT_SETUP);
-        if (!runner.vm().read("/sys/power/disk").text().contains("test_resume")) {
+        if (!runner.vm().read("/sys/power/disk").allText().contains("test_resume")) {
             return Reason.unavailable("/sys/power/disk does not offer test_resume");
         }
         if (MemoryOptions.checksKernelTags(runner.vm())) {
@@ -230,7 +230,7 @@ public final class FeatureProbe {
         }
         // Reading this file folds the per-CPU counts into /proc/vmstat.
         runner.vm().read("/proc/sys/vm/stat_refresh");
-        String vmstat = runner.vm().read("/proc/vmstat").text();
+        String vmstat = runner.vm().read("/proc/vmstat").allText();
         return vmstat.lines().filter(line -> line.startsWith(event + " ")).collect(Collectors.joining());
     }
 }

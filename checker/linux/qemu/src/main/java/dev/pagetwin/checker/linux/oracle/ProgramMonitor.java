@@ -168,13 +168,13 @@ public final class ProgramMonitor {
 
     /** Judges one slice. If the program has ended in it, returns the completion with its wait status, and else null. */
     private Trace.@Nullable Completion judgeSlice(Trace slice, boolean isLast) {
-        output.append(slice.text());
+        output.append(slice.allText());
         Failure failure = sliceJudge.judge(slice, isLast);
         if (failure != null) {
             failures.add(failure);
         }
         if (isFirstRun && hasPassedSoFar()) {
-            watcher.onOutput(slice.text());
+            watcher.onOutput(slice.allText());
         }
         if (!watcher.shouldContinue(sliceJudge.instructionCount())) {
             throw new GuestException("interrupted");
@@ -218,7 +218,7 @@ public final class ProgramMonitor {
     }
 
     private boolean hasPoisonedPages() {
-        return POISONED_PAGES.matcher(runner.vm().read("/proc/meminfo").text()).find();
+        return POISONED_PAGES.matcher(runner.vm().read("/proc/meminfo").allText()).find();
     }
 
     /**

@@ -255,10 +255,10 @@ public final class Runner implements AutoCloseable {
         CounterReader reader = new CounterReader(this);
         Failure crash = reader.read(/* recentConsole= */ "").crash();
         if (crash != null) {
-            throw new Crash(crash, vm().bootTrace().errors());
+            throw new Crash(crash, vm().bootTrace().executorErrors());
         }
         reset(DEFAULT_SETUP);
-        return Stream.concat(vm().bootTrace().errors().stream(), reader.errors().stream())
+        return Stream.concat(vm().bootTrace().executorErrors().stream(), reader.errors().stream())
                 .distinct()
                 .toList();
     }
@@ -324,7 +324,7 @@ public final class Runner implements AutoCloseable {
 
     /** The work of one program, in average calls. */
     public static long costOf(Trace trace) {
-        return START_COST + trace.instructions() / INSTRUCTIONS_PER_CALL;
+        return START_COST + trace.instructionCount() / INSTRUCTIONS_PER_CALL;
     }
 
     /** Adds the cost of work that runs no program, such as reading the leak counters. */

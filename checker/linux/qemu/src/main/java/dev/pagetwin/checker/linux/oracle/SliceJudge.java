@@ -42,10 +42,10 @@ final class SliceJudge {
     /** Applies all checks to the next slice, and returns its first failure or null. */
     @Nullable
     Failure judge(Trace slice, boolean isLast) {
-        errors.addAll(slice.errors());
-        instructionCount += slice.instructions();
+        errors.addAll(slice.executorErrors());
+        instructionCount += slice.instructionCount();
         stateCount += slice.states().size();
-        slice.addCoverageTo(runner.coverage());
+        slice.addCoverageSincePauseTo(runner.coverage());
         Failure failure = findCrash(slice, isLast);
         if (failure == null) {
             failure = mmuRules.check(slice.mmu());
@@ -94,7 +94,7 @@ final class SliceJudge {
         if (bbmLevel.isPresent()) {
             checked += "; BBM level " + bbmLevel.getAsInt();
         }
-        for (ExecutorError error : ExecutorError.added(runner.vm().bootTrace().errors(), List.copyOf(errors))) {
+        for (ExecutorError error : ExecutorError.added(runner.vm().bootTrace().executorErrors(), List.copyOf(errors))) {
             checked += "; " + error;
         }
         return checked;

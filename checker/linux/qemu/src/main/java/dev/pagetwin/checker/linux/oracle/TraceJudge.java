@@ -95,7 +95,7 @@ final class TraceJudge {
      * {@link #rulesForReview}.
      */
     private @Nullable Failure findCrashOrBreach(Trace trace, int callToBlame, Monitoring monitoring) {
-        trace.addCoverageTo(coverage);
+        trace.addCoverageSincePauseTo(coverage);
         // vms.symbols() may reset the VM. So it is inside a lambda, which runs only if a crash has a stack to print.
         Failure crash =
                 Crashes.find(trace, callToBlame, addresses -> vms.symbols().stack(addresses));

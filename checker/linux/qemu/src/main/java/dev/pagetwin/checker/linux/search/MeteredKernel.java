@@ -122,7 +122,7 @@ public final class MeteredKernel {
 
     /** Adds the work of one run in the guest, and passes its outcome to the listener. */
     private void countAndReport(Outcome outcome) {
-        instructions += SearchBudget.REQUEST_INSTRUCTIONS + outcome.trace().instructionsSincePause();
+        instructions += SearchBudget.REQUEST_INSTRUCTIONS + outcome.trace().instructionCountSincePause();
         listener.accept(outcome);
     }
 
@@ -205,10 +205,10 @@ public final class MeteredKernel {
         }
         // The duration is in instructions. An exiting process cannot report when it ended, so the whole run counts.
         long duration =
-                call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
+                call.type() == CallType.EXIT ? trace.instructionCountSincePause() : completion.end() - completion.start();
         // A race cannot interrupt the call later than the largest delay, so the rest of the call is ignored.
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
-        return new Profile(trace.points(callNumber), reachableByDelay, trace.footprint(callNumber));
+        return new Profile(trace.preemptionPoints(callNumber), reachableByDelay, trace.footprint(callNumber));
     }
 
     /**

@@ -88,7 +88,7 @@ final class PatchProgress {
             return Distance.ELSEWHERE;
         }
         boolean someChangedCodeHasNotRun =
-                kernels.patch().changed().countStretchesNotCoveredBy(changedCodeRunWithoutInjection) > 0;
+                kernels.patch().changed().countRunsNotCoveredBy(changedCodeRunWithoutInjection) > 0;
         return someChangedCodeHasNotRun ? Distance.IN_CHANGED_FUNCTION : Distance.AT_PATCH;
     }
 

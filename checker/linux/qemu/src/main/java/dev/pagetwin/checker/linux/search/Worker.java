@@ -113,7 +113,7 @@ public final class Worker implements Stop {
     /** Counts the checks that were made in a run, and records which way the branches in the patched code went. */
     private void addChecksAndBranches(Outcome outcome) {
         result.statistics().addChecks(outcome);
-        result.branches().addAll(outcome.trace().branches());
+        result.branches().addAll(outcome.trace().branchesSincePause());
     }
 
     /**
@@ -122,7 +122,7 @@ public final class Worker implements Stop {
      */
     private void addBaseBranches(Outcome outcome) {
         outcome.trace()
-                .branches()
+                .branchesSincePause()
                 .forEach(old -> result.branches().add(new Trace.Branch(~old.instruction(), old.taken())));
     }
 

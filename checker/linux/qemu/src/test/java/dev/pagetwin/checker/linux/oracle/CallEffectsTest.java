@@ -152,7 +152,7 @@ class CallEffectsTest {
     }
 
     private static String read(String version, String path) {
-        return runner(version).vm().read(path).text().strip();
+        return runner(version).vm().read(path).allText().strip();
     }
 
     private static Program then(Program program, String... more) {

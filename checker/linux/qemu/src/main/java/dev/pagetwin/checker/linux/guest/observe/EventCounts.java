@@ -16,7 +16,7 @@ public final class EventCounts {
     public EventCounts(Vm vm) {
         // Reading this file makes the kernel fold its per-CPU counters into the global ones.
         vm.read("/proc/sys/vm/stat_refresh");
-        this.files = new CounterFiles(path -> vm.read(path).text(), /* console= */ "");
+        this.files = new CounterFiles(path -> vm.read(path).allText(), /* console= */ "");
         this.pageSize = vm.pageSize();
     }
 

@@ -51,7 +51,7 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     public static boolean isReclaimable(Vm vm, LeakCounter counter) {
         return counter.isSlab()
                 && !counter.isPrimary()
-                && vm.read(CounterCatalog.reclaimableFlag(counter)).text().startsWith("1");
+                && vm.read(CounterCatalog.reclaimableFlag(counter)).allText().startsWith("1");
     }
 
     /** Returns the changes since an earlier reading: the counters of {@link #driftSince}, and the new events. */

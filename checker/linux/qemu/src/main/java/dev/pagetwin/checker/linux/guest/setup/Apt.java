@@ -40,9 +40,9 @@ final class Apt {
 
     /** Picks the files that are worth keeping from unpacked packages, and puts them into the directory {@code to}. */
     @FunctionalInterface
-    interface Installer {
+    interface FilePicker {
         /** @throws IOException if the package's files cannot be copied */
-        void install(Path unpacked, Path to) throws IOException;
+        void copyWantedFiles(Path unpacked, Path to) throws IOException;
     }
 
     static boolean isAvailable() {
@@ -70,20 +70,20 @@ final class Apt {
      * Downloads packages with their dependencies, and unpacks them. The directory {@code target} is then replaced with
      * the files that {@code picker} puts there.
      */
-    Fetched install(List<String> names, Path target, Installer picker) {
+    Fetched fetchWithDependencies(List<String> names, Path target, FilePicker picker) {
         List<PackageVersion> wanted = new ArrayList<>(withDependencies(names));
         // Messages name the first package of the list, so the first requested package is moved to the front.
         wanted.sort(Comparator.comparingInt(candidate -> candidate.name().equals(names.get(0)) ? 0 : 1));
-        return installExactly(wanted, target, picker);
+        return fetchExactly(wanted, target, picker);
     }
 
     /**
-     * As {@link #install}, but downloads exactly these versions, without their dependencies. Messages name the first
+     * As {@link #fetchWithDependencies}, but downloads exactly these versions, without their dependencies. Messages name the first
      * package.
      *
      * @throws SetupException if a package cannot be fetched or unpacked
      */
-    Fetched installExactly(List<PackageVersion> wanted, Path target, Installer picker) {
+    Fetched fetchExactly(List<PackageVersion> wanted, Path target, FilePicker picker) {
         String firstName = wanted.get(0).name();
         List<String> versions = wanted.stream()
                 .map(candidate -> candidate.name() + "=" + candidate.version())
@@ -93,7 +93,7 @@ final class Apt {
         Directories.withTemporary(directory, work -> {
             Path unpacked = work.resolve("root");
             unpack(commands.download(versions, work), unpacked, /* scratch= */ directory);
-            Directories.replaceAtomically(target, to -> picker.install(unpacked, to));
+            Directories.replaceAtomically(target, to -> picker.copyWantedFiles(unpacked, to));
         });
         return new Fetched(describe(wanted) + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
     }

@@ -61,7 +61,7 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
         Path newer = sharedDirectory().resolve("newer-keys");
         if (!Files.exists(newer)) {
             new Apt(directory.resolveSibling("keys"), Suite.BULLSEYE, architecture, mirror, progress)
-                    .install(
+                    .fetchWithDependencies(
                             List.of(Mirror.KEYRING_PACKAGE),
                             newer,
                             (unpacked, to) ->

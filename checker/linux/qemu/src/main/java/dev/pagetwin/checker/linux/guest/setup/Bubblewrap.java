@@ -82,7 +82,7 @@ final class Bubblewrap {
 
     /** Downloads Debian's bubblewrap into a directory, with its libraries and a script that starts it. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
-        return apt.install(List.of("bubblewrap"), directory, (unpacked, to) -> {
+        return apt.fetchWithDependencies(List.of("bubblewrap"), directory, (unpacked, to) -> {
             new BundledPrograms(unpacked).copyWithLibraries(List.of("usr/bin/" + PROGRAM), to);
             BundledPrograms.writeLauncher(to, PROGRAM, /* options= */ "");
         });

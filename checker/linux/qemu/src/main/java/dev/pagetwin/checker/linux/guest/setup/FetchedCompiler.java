@@ -37,7 +37,7 @@ final class FetchedCompiler {
 
     /** Downloads and unpacks Debian's cross compiler and its dependencies. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
-        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, (unpacked, to) -> {
+        return apt.fetchWithDependencies(List.of("gcc-aarch64-linux-gnu"), directory, (unpacked, to) -> {
             Files.move(unpacked.resolve("usr"), to.resolve("usr"));
             deleteUnneededFiles(to);
             writeLaunchers(to);

@@ -110,7 +110,7 @@ final class Qemu {
 
     /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */
     static Apt.Fetched fetch(Apt apt, Path directory) {
-        return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
+        return apt.fetchWithDependencies(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
             new BundledPrograms(root).copyWithLibraries(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
             BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
             // Each launcher is a script that runs a program with the copied libraries. $here is the script's directory.

@@ -157,7 +157,7 @@ public final class Setup {
      *
      * @throws SetupException if QEMU or the plugin cannot be had
      */
-    public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
+    public VmConfig adaptToThisMachine(VmConfig vm, Path image, Path initramfs) {
         // If the user has turned the sandbox off on the other machine, turn it off here too.
         if (!vm.host().sandbox().confines()) {
             withoutSandbox();

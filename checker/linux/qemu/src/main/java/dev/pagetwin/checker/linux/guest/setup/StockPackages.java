@@ -50,14 +50,14 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         String name = wanted.name(imagePackage.version());
         // The image, the modules and the config may be in separate packages.
         List<Apt.PackageVersion> parts = apt.withKernelDependencies(imagePackage.name(), wanted.partPackageNames());
-        Apt.Installer picker = (unpacked, destination) -> {
+        Apt.FilePicker picker = (unpacked, destination) -> {
             String release = imagePackage.name().substring("linux-image-".length());
             keepBootFiles(unpacked, release, destination);
             Checksums.record(destination);
             // This marker file lets a later run find the kernel that "newest" stood for, even offline.
             Files.createFile(destination.resolve(requestedName));
         };
-        downloads.report("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), picker));
+        downloads.report("kernel " + name, apt.fetchExactly(parts, cache.directoryOf(name), picker));
         return cache.kernel(name);
     }
 
@@ -94,7 +94,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         Path directory = cache.root().resolve("libc");
         if (!Files.exists(directory) && Apt.isAvailable()) {
             Apt apt = downloads.guestApt(Suite.TRIXIE);
-            downloads.report("libc", apt.install(LIBC_PACKAGES, directory, StockPackages::keepSysroot));
+            downloads.report("libc", apt.fetchWithDependencies(LIBC_PACKAGES, directory, StockPackages::keepSysroot));
         }
         return directory;
     }
@@ -117,7 +117,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
                 suite -> downloads.guestApt(suite).kernelPackagesMatching(sourcePackageNames), log);
         Apt.PackageVersion sourcePackage = offer.offered();
         String name = sourcePackage.name();
-        downloads.guestApt(offer.suite()).installExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
+        downloads.guestApt(offer.suite()).fetchExactly(List.of(sourcePackage), tree, (unpacked, destination) -> {
             progress.accept("unpacking " + name);
             String archive = unpacked + "/usr/src/" + name + ".tar.xz";
             List<String> tar =

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 /**
  * An immutable set of kernel instructions, such as those that one system call has executed. An instruction is
  * identified by a number that is derived from its address, so neighbours have consecutive numbers (see {@link
- * Trace#instruction}).
+ * Trace#instructionNumber}).
  *
  * <p>The set is stored as maximal runs of consecutive instructions: {3, 4, 5, 9} is {@code [3, 6, 9, 10]}. QEMU reports
  * executed code in pieces, whose ends depend on interrupts. Merging the pieces gives the same array for the same set.
@@ -99,7 +99,7 @@ public record Code(int[] bounds) {
     }
 
     /** Counts the runs that have an instruction outside {@code known}. */
-    public int countStretchesNotCoveredBy(BitSet known) {
+    public int countRunsNotCoveredBy(BitSet known) {
         int count = 0;
         for (int i = 0; i < bounds.length; i += 2) {
             if (hasUnknownInstruction(i, known)) {

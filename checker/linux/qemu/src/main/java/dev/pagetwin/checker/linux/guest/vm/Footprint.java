@@ -24,7 +24,7 @@ public record Footprint(List<Touch> touches) {
      *
      * @param time in instructions from the start of the call to the end of the access
      * @param section equal for touches between which the thread cannot be preempted
-     * @param instruction numbered as by {@link Trace#instruction}
+     * @param instruction numbered as by {@link Trace#instructionNumber}
      */
     public record Touch(int time, int section, int instruction) {}
 

@@ -7,7 +7,7 @@ import java.util.Map;
  * for gdb. The guest cannot notice them, whereas a higher log level or ftrace would change the timing of every race.
  * The coverage of a run with hooks lacks the first block of the hooked functions.
  *
- * @param points the action for each hooked function, by its first instruction (see {@link Trace#instruction})
+ * @param points the action for each hooked function, by its first instruction (see {@link Trace#instructionNumber})
  * @param call the number of a call, from 1. {@link Kind#STOP} is active from the start of this call, and
  *     {@link Kind#INTERRUPT} follows its thread
  * @param onWaitForGdb runs when the guest waits for gdb
@@ -18,7 +18,7 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable onWaitFo
         NONE,
         /** Notes the record that is being reserved in printk's ring buffer, which is the function's third argument. */
         RESERVE,
-        /** Adds the reserved record to {@link Trace#log}. */
+        /** Adds the reserved record to {@link Trace#kernelLog}. */
         COMMIT,
         /** Stops the guest, once. It must be one of {@link VmConfig#withGdb}. */
         STOP,

@@ -88,8 +88,8 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     public static List<String> describeActiveOptions(Vm vm) {
         return describeActiveOptions(
                 vm.bootTrace().console(),
-                vm.read("/sys/kernel/mm/lru_gen/enabled").text(),
-                vm.read("/proc/swaps").text());
+                vm.read("/sys/kernel/mm/lru_gen/enabled").allText(),
+                vm.read("/proc/swaps").allText());
     }
 
     static List<String> describeActiveOptions(String bootLog, String lruGen, String swaps) {

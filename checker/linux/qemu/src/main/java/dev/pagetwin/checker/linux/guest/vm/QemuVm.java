@@ -201,7 +201,7 @@ final class QemuVm implements Vm {
     public void write(String path, byte[] content) {
         for (byte[] request : RequestEncoder.write(path, content)) {
             Trace trace = exchangeBetweenPrograms(request);
-            if (trace.end() != Trace.End.DONE || !trace.errors().isEmpty()) {
+            if (trace.end() != Trace.End.DONE || !trace.executorErrors().isEmpty()) {
                 throw new GuestException("the guest cannot write " + path);
             }
         }

@@ -68,7 +68,7 @@ public final class Trace {
      * Returns the number that identifies the kernel instruction at an address, for example as a bit in
      * {@link #coverage()}. The number is the address divided by 4, the size of an instruction, and cut to 24 bits.
      */
-    public static int instruction(long address) {
+    public static int instructionNumber(long address) {
         return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
     }
 
@@ -106,7 +106,7 @@ public final class Trace {
     }
 
     /** Returns the preemption points of a call. Empty unless {@link Vm#run} was asked to profile the program. */
-    public List<Point> points(int call) {
+    public List<Point> preemptionPoints(int call) {
         return contents.preemptionPoints.getOrDefault(call, List.of());
     }
 
@@ -156,12 +156,12 @@ public final class Trace {
     }
 
     /** Adds the kernel instructions that ran since the last pause to a set. Returns whether the set has grown. */
-    public boolean addCoverageTo(BitSet executed) {
+    public boolean addCoverageSincePauseTo(BitSet executed) {
         return contents.coverage.markExecutedSincePause(executed);
     }
 
     /** The same instructions as {@link #coverage}, as an immutable set. */
-    public Code code() {
+    public Code coverageAsCode() {
         return Code.of(coverage());
     }
 
@@ -169,19 +169,19 @@ public final class Trace {
      * The instructions that the calls {@code first} to {@code last} ran. An instruction that an earlier call has run
      * since the last pause may be left out.
      */
-    public Code code(int first, int last) {
+    public Code coverageOfCalls(int first, int last) {
         return contents.coverage.instructionsOfCalls(first, last);
     }
 
     /** The outcomes of the patch's branches since the last pause. */
-    public List<Branch> branches() {
-        return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
+    public List<Branch> branchesSincePause() {
+        return branchesOfCalls(Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
     /**
-     * Like {@link #branches()}, but only the outcomes that first occurred in the calls {@code first} to {@code last}.
+     * Like {@link #branchesSincePause()}, but only the outcomes that first occurred in the calls {@code first} to {@code last}.
      */
-    public List<Branch> branches(int first, int last) {
+    public List<Branch> branchesOfCalls(int first, int last) {
         return contents.coverage.branchesOfCalls(first, last);
     }
 
@@ -192,7 +192,7 @@ public final class Trace {
     }
 
     /** The trace up to the last pause, or null if the program has not paused before. */
-    public @Nullable Trace earlier() {
+    public @Nullable Trace beforePause() {
         return beforePause;
     }
 
@@ -202,16 +202,16 @@ public final class Trace {
     }
 
     /** The number of instructions that the guest ran. */
-    public long instructions() {
+    public long instructionCount() {
         return contents.instructions;
     }
 
-    public long instructionsSincePause() {
+    public long instructionCountSincePause() {
         return contents.instructions - instructionsBeforePause;
     }
 
     /** All text that the guest has sent, such as a file's contents or the kernel stack of a process that hangs. */
-    public String text() {
+    public String allText() {
         return String.join("", contents.texts.values());
     }
 
@@ -229,7 +229,7 @@ public final class Trace {
      * The failures of the executor's own work, in order and without repetitions. A call of the test program that
      * returns an error is not such a failure.
      */
-    public List<ExecutorError> errors() {
+    public List<ExecutorError> executorErrors() {
         return List.copyOf(contents.errors);
     }
 
@@ -255,7 +255,7 @@ public final class Trace {
      * The messages of the kernel log, of every level. Empty unless the program ran with {@link Hooks} that make the
      * plugin copy each message from printk.
      */
-    public List<Hooks.Logged> log() {
+    public List<Hooks.Logged> kernelLog() {
         return List.copyOf(contents.logBySequenceNumber.values());
     }
 

@@ -202,7 +202,7 @@ final class TraceContents {
 
     private void addInterruptedStack(int call, ByteBuffer payload) {
         int[] frames =
-                LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
+                LongStream.of(longs(payload)).mapToInt(Trace::instructionNumber).toArray();
         interruptedStacks.add(new Hooks.InterruptedStack(call, frames));
     }
 

@@ -31,7 +31,7 @@ public interface Vm extends AutoCloseable {
          * Returns the text of {@code /proc/kallsyms}. The given VM is in its initial state, and may be used to read it.
          */
         default String symbols(Vm vm) {
-            return vm.read("/proc/kallsyms").text();
+            return vm.read("/proc/kallsyms").allText();
         }
 
         /** Computes a value that depends only on this kernel. An image may cache one such value for each type. */
@@ -138,7 +138,7 @@ public interface Vm extends AutoCloseable {
     Trace execute(int delay);
 
     /**
-     * Lets the user's program run for a few million more instructions. {@link Trace#text()} is then its output.
+     * Lets the user's program run for a few million more instructions. {@link Trace#allText()} is then its output.
      *
      * <p>The end of the program is reported as the end of call number 0. The result of that call is the program's wait
      * status, or negative if the program has run for longer than {@link Protocol#COMMAND_SECONDS}.
@@ -148,7 +148,7 @@ public interface Vm extends AutoCloseable {
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();
 
-    /** Reads a file of the guest into {@link Trace#text()}. The text is empty if the file does not exist. */
+    /** Reads a file of the guest into {@link Trace#allText()}. The text is empty if the file does not exist. */
     Trace read(String path);
 
     /** Whether the VM is dead, so that not even a reset helps. That is the case after QEMU was killed. */

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line. Two words are switches for the plugin instead:
  *     {@link #NO_MONITORS} and {@link #NO_FAST_PATHS}
- * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instruction}
+ * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instructionNumber}
  * @param settings the values that the guest writes to sysfs, sysctl and similar files at boot, in this order. The boot
  *     goes on if the kernel refuses a value
  * @param layout the addresses and field offsets with which the plugin finds the kernel's data structures

@@ -33,8 +33,8 @@ public final class StockLayout {
         if (runner.vm().pageSize() != GuestPages.PAGE_SIZE) {
             throw new Unsupported("found pages of " + runner.vm().pageSize() + " bytes, expected 4K pages");
         }
-        Btf btf = Btf.parse(runner.readFile("/sys/kernel/btf/vmlinux").text().getBytes(StandardCharsets.ISO_8859_1));
-        String symbols = runner.readFile("/proc/kallsyms").text();
+        Btf btf = Btf.parse(runner.readFile("/sys/kernel/btf/vmlinux").allText().getBytes(StandardCharsets.ISO_8859_1));
+        String symbols = runner.readFile("/proc/kallsyms").allText();
         Map<String, Long> values = new TreeMap<>();
         for (String line : Section.lines(StockLayout.class, "stock-layout.txt")) {
             String[] words = line.split(" +");

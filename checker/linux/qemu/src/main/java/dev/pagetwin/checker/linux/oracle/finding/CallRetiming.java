@@ -156,7 +156,7 @@ final class CallRetiming {
 
     /** The moments at which the call drops a lock, and so can be preempted. */
     private IntStream delaysAtLockDrops(Trace trace) {
-        return trace.points(callNumber).stream().mapToInt(Trace.Point::delay);
+        return trace.preemptionPoints(callNumber).stream().mapToInt(Trace.Point::delay);
     }
 
     private static boolean isValidDelay(int delay) {

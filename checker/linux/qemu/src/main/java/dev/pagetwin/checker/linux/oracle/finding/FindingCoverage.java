@@ -17,13 +17,13 @@ public record FindingCoverage(Finding finding) {
     public BitSet ofLastProgram(Runner runner) {
         BitSet executed = new BitSet();
         Outcome outcome = finding.runOn(runner, Finding.NO_LEAK_CHECK);
-        outcome.trace().addCoverageTo(executed);
+        outcome.trace().addCoverageSincePauseTo(executed);
         if (finding.isCrashWithoutCall() && !outcome.hasCrashed()) {
             Trace deferredWork = runner.vm().settle();
-            deferredWork.addCoverageTo(executed);
+            deferredWork.addCoverageSincePauseTo(executed);
             String file = finding.failure().counterFile();
             if (file != null && deferredWork.end() == Trace.End.DONE) {
-                runner.vm().read(file).addCoverageTo(executed);
+                runner.vm().read(file).addCoverageSincePauseTo(executed);
             }
         }
         return executed;
@@ -36,7 +36,7 @@ public record FindingCoverage(Finding finding) {
         for (int i = 0; i < earlier.size(); i++) {
             runner.run(earlier.subList(0, i), earlier.get(i), /* profile= */ false)
                     .trace()
-                    .addCoverageTo(executed);
+                    .addCoverageSincePauseTo(executed);
         }
         return executed;
     }

@@ -45,7 +45,7 @@ public final class FixCheck {
      */
     private static boolean checksLeaksAlike(Finding finding, Runner fixed, Runner failing) {
         List<ExecutorError> errorsOfFailing =
-                new ArrayList<>(failing.vm().bootTrace().errors());
+                new ArrayList<>(failing.vm().bootTrace().executorErrors());
         // The outcomes do not matter here. Each runner collects the errors of its leak check.
         finding.runOn(failing, Runner.FEW_LEAK_READINGS);
         finding.runOn(fixed, Runner.FEW_LEAK_READINGS);

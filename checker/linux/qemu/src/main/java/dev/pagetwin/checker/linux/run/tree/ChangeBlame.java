@@ -64,7 +64,7 @@ record ChangeBlame(KernelPair pair) {
             if (hasReachedLastCall) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()
-                        .code(lastCall, lastCall)
+                        .coverageOfCalls(lastCall, lastCall)
                         .addToAndReportGrowth(inLastCall);
             }
             Set<Integer> patches = patchesOf(inLastCall);

@@ -166,7 +166,7 @@ record CoverageStage(KernelPair pair) {
     private record RunningBase(Runner runner) implements DeletedLines.Base {
         @Override
         public void boot(BitSet executed) {
-            runner.vm().bootTrace().addCoverageTo(executed);
+            runner.vm().bootTrace().addCoverageSincePauseTo(executed);
         }
 
         @Override

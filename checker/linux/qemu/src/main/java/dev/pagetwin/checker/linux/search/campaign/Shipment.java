@@ -132,7 +132,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
             Path image = receive(vm.image(), copies);
             Path initramfs = receive(vm.initramfs(), copies);
             // adopt() adapts the driver's VM configuration to this machine's QEMU and files.
-            pools.add(new VmPool(setup.adopt(vm, image, initramfs)));
+            pools.add(new VmPool(setup.adaptToThisMachine(vm, image, initramfs)));
         }
         // The kernel under test comes first. The kernel without the patch, if any, comes second.
         VmPool tested = pools.get(0);

@@ -123,7 +123,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 KernelAnswer.of(program, trace, callNumbers, number -> factsOfPages(worker, program, trace, number));
         RunOutcome answer = facts.outcomeOf(
                 observed, (measure, fact) -> measurement.value(measure, fact.name(), callNumbers.get(fact.call())));
-        boolean reachedNewCode = trace.addCoverageTo(coveredSoFar);
+        boolean reachedNewCode = trace.addCoverageSincePauseTo(coveredSoFar);
         int sameAnswerIndex =
                 answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
         if (reachedNewCode || sameAnswerIndex < 0) {
@@ -148,6 +148,6 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     private Code codeOfCalls(Trace trace) {
         // Turn an index into a number, counted from 1. The index is -1 if no call is preempted.
         int firstCallNumber = variant.sweptDelayCall() + 1;
-        return trace.code(firstCallNumber, variant.program().calls().size());
+        return trace.coverageOfCalls(firstCallNumber, variant.program().calls().size());
     }
 }

@@ -176,7 +176,7 @@ public final class FaultInjection implements Source {
     private boolean mayContinue(FailureSweep sweep) {
         Code changedCode = corpus.kernels().patch().changed();
         int uncoveredStretches =
-                changedCode.countStretchesNotCoveredBy(corpus.total().coverage());
+                changedCode.countRunsNotCoveredBy(corpus.total().coverage());
         if (uncoveredStretches == 0) {
             return false;
         }

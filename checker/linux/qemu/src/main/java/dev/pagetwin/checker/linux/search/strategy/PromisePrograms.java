@@ -78,7 +78,7 @@ final class PromisePrograms implements Source {
             int earlierFailures = worker.result().failures().size();
             Runner runner = worker.tested().runner();
             Outcome outcome = runner.run(program);
-            worker.result().branches().addAll(outcome.trace().branches());
+            worker.result().branches().addAll(outcome.trace().branchesSincePause());
             // One program may have several different failures. Each failure gets an outcome and a report of its own.
             for (Outcome failing : BrokenPromises.separate(runner, outcome)) {
                 report(worker, failing);
@@ -91,7 +91,7 @@ final class PromisePrograms implements Source {
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().testsRefusal());
             if (hasCallToRefuse
-                    && worker.kernels().patch().isRunBy(outcome.trace().code())) {
+                    && worker.kernels().patch().isRunBy(outcome.trace().coverageAsCode())) {
                 LeakCheck.runAndCheck(worker, List.of(program));
             }
             worker.count(CounterGroup.PROMISE, promise.name(), outcome.judgedCalls());

@@ -115,8 +115,8 @@ record RaceRunner(Worker worker, State state, Dice dice) {
     private void addSchedule(Race race, Outcome outcome, Profile firstProfile) {
         int last = race.firstCallNumber() + race.calls().size() - 1;
         Patch patch = worker.kernels().patch();
-        Code code = outcome.trace().code(race.firstCallNumber(), last);
-        Reach reach = Reach.of(patch, code, outcome.trace().branches(race.firstCallNumber(), last));
+        Code code = outcome.trace().coverageOfCalls(race.firstCallNumber(), last);
+        Reach reach = Reach.of(patch, code, outcome.trace().branchesOfCalls(race.firstCallNumber(), last));
         Code relevant = worker.kernels().hasChangedCode() ? code.within(patch.functions()) : code;
         worker.result().schedules().add(new Schedule(state, race, reach, relevant, firstProfile.length()));
     }

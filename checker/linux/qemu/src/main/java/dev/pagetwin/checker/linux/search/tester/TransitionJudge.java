@@ -79,7 +79,7 @@ final class TransitionJudge {
     Outcome judgeOutcomeOnly(MadeCall call) {
         Outcome outcome = call.outcome;
         boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber)
-                && worker.kernels().patch().isRunBy(outcome.trace().code());
+                && worker.kernels().patch().isRunBy(outcome.trace().coverageAsCode());
         Result result = judgeWithBaseIf(mayRegress, outcome);
         Result recorded = result == Result.PASSED ? Result.MISSED_PATCH : result;
         addToResult(call.transition.withResult(recorded), call.code, NO_DIGEST);
@@ -216,9 +216,9 @@ final class TransitionJudge {
      */
     private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
         Code oldCodeRun = baseTrace
-                .code(callNumber, callNumber)
+                .coverageOfCalls(callNumber, callNumber)
                 .within(worker.kernels().patch().old());
-        return reach.withBase(oldCodeRun, baseTrace.branches(callNumber, callNumber), differs);
+        return reach.withBase(oldCodeRun, baseTrace.branchesOfCalls(callNumber, callNumber), differs);
     }
 
     /**

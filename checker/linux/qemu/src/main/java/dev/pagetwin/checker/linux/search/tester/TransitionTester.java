@@ -143,9 +143,9 @@ public final class TransitionTester {
         }
 
         Trace trace = outcome.trace();
-        Code code = hasNoCall ? trace.code() : trace.code(callNumber, callNumber);
-        Reach patchPartsRun = Reach.of(worker.kernels().patch(), code, trace.branches());
-        int costInSteps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
+        Code code = hasNoCall ? trace.coverageAsCode() : trace.coverageOfCalls(callNumber, callNumber);
+        Reach patchPartsRun = Reach.of(worker.kernels().patch(), code, trace.branchesSincePause());
+        int costInSteps = (int) (trace.instructionCount() / SearchBudget.STEP_INSTRUCTIONS);
         Transition transition = unjudgedTransition(move, after.program(), patchPartsRun, costInSteps);
         return new MadeCall(transition, after, outcome, code);
     }

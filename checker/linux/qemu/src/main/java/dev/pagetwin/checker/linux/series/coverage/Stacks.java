@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * unuse_pte+0x1c/0x2a0} becomes {@code unuse_pte+0x1c/0x2a0 mm/swapfile.c:2010}.
  *
  * <p>The class also looks up the source of instructions that ran in a test. Such an instruction is given as a number,
- * which {@link Trace#instruction} computes from its address.
+ * which {@link Trace#instructionNumber} computes from its address.
  *
  * <p>The <em>inline chain</em> of an address is a list of source positions. It starts in the innermost inlined
  * function, and ends in the real function that contains the address.
@@ -168,13 +168,13 @@ public final class Stacks {
     public Map<Integer, String> filesOfFunctions(Set<Integer> functionStarts) {
         List<Long> addresses = symbols.functions().stream()
                 .map(FunctionRange::address)
-                .filter(address -> functionStarts.contains(Trace.instruction(address)))
+                .filter(address -> functionStarts.contains(Trace.instructionNumber(address)))
                 .toList();
         Map<Integer, String> files = new HashMap<>();
         for (Map.Entry<Long, List<InlinePosition>> function :
                 addr2Line.inlineChains(addresses).entrySet()) {
             files.put(
-                    Trace.instruction(function.getKey()),
+                    Trace.instructionNumber(function.getKey()),
                     outermostLine(function.getValue()).path());
         }
         return files;

@@ -31,7 +31,7 @@ public record Preemption(int call, List<Frame> frames) {
      * One function on the stack.
      *
      * @param start the function's first instruction. Addresses are given as instruction numbers, which count 4 bytes
-     *     each; see {@link Trace#instruction}.
+     *     each; see {@link Trace#instructionNumber}.
      * @param instruction the instruction that the function runs next
      * @param isReturnAddress false if that instruction is the PC, and true if it is a return address
      */

@@ -83,7 +83,7 @@ public final class Recorder {
             // Pause after the setup. Then run() continues from there, and its coverage has only the calls.
             Trace setup = runner.vm().runTo(last, /* calls= */ 0, /* profile= */ false);
             if (setup.end() == Trace.End.PAUSED) {
-                runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
+                runner.vm().run(last, /* profile= */ false).addCoverageSincePauseTo(executed);
             }
         }
         return functionByStart.keySet().stream().filter(executed::get).collect(Collectors.toSet());
@@ -124,7 +124,7 @@ public final class Recorder {
             return new Recording(last, List.of());
         }
         Trace trace = runner.vm().run(last, new Hooks(hookPoints(readsLog() ? PRINTK : Map.of())));
-        return new Recording(last, trace.log());
+        return new Recording(last, trace.kernelLog());
     }
 
     private static Program last(List<Program> programs) {

@@ -90,7 +90,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         Call setup = cex.finding().program().setup();
         // The reproducer may take the swap device as an argument. Enable that device, and ask the guest for its path.
         patched.run(programThatSelectsSwap(setup));
-        String device = patched.vm().read("/proc/swaps").text().replaceFirst(FIRST_SWAP_DEVICE, "$1");
+        String device = patched.vm().read("/proc/swaps").allText().replaceFirst(FIRST_SWAP_DEVICE, "$1");
         List<String> arguments = program.argumentsWith(device);
         Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
 
@@ -187,10 +187,10 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     private String execute(Vm vm) {
         // Each request to the VM runs one slice.
         Trace slice = vm.execute(/* delay= */ 0);
-        StringBuilder output = new StringBuilder(slice.text());
+        StringBuilder output = new StringBuilder(slice.allText());
         for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {
             slice = vm.proceed();
-            output.append(slice.text());
+            output.append(slice.allText());
         }
         return output.toString();
     }

@@ -14,7 +14,7 @@ class CodeTest {
                 assertThat(code.within(Code.of(bits(other))).bounds())
                         .isEqualTo(Code.of(bits(mask & other)).bounds());
                 BitSet known = bits(other);
-                assertThat(code.countStretchesNotCoveredBy(known) > 0).isEqualTo((mask & ~other) != 0);
+                assertThat(code.countRunsNotCoveredBy(known) > 0).isEqualTo((mask & ~other) != 0);
                 assertThat(code.addToAndReportGrowth(known)).isEqualTo((mask & ~other) != 0);
                 assertThat(known).isEqualTo(bits(mask | other));
                 assertThat(code.pathHash() == 0).isEqualTo(mask == 0);

@@ -109,13 +109,13 @@ class QemuVmTest {
             Trace prefix = vm.runTo(SHORT, 2, /* profile= */ false);
             assertThat(prefix.end()).isEqualTo(Trace.End.PAUSED);
             vm.save();
-            assertThat(vm.run(SHORT, /* profile= */ false).instructions()).isEqualTo(4);
+            assertThat(vm.run(SHORT, /* profile= */ false).instructionCount()).isEqualTo(4);
             vm.restore();
             Trace longer = vm.run(Program.parse("setup; mmap; store; fork child=B; load mm=B"), /* profile= */ false);
-            assertThat(longer.instructions()).isEqualTo(5);
+            assertThat(longer.instructionCount()).isEqualTo(5);
             assertThat(longer.completion(0)).isEqualTo(prefix.completion(0));
             assertThat(longer.end()).isEqualTo(Trace.End.DONE);
-            assertThat(prefix.instructions()).isEqualTo(3);
+            assertThat(prefix.instructionCount()).isEqualTo(3);
         }
     }
 

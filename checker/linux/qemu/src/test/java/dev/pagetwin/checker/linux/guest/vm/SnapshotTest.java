@@ -60,10 +60,10 @@ public class SnapshotTest {
 
     private static List<Object> contents(Trace trace) {
         List<Object> parts =
-                new ArrayList<>(List.of(trace.end(), trace.instructions(), trace.coverage(), trace.console()));
+                new ArrayList<>(List.of(trace.end(), trace.instructionCount(), trace.coverage(), trace.console()));
         for (int call = 0; call <= RACE.calls().size(); call++) {
             parts.addAll(
-                    Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
+                    Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.preemptionPoints(call)));
         }
         return parts;
     }
@@ -137,7 +137,7 @@ public class SnapshotTest {
         try (Vm vm = QemuBoot.boot(stock().withChangedCode(allInstructions))) {
             Trace trace = vm.run(RACE, /* profile= */ false);
             // A branch ends its block, so the next instruction starts one if the branch is not taken.
-            Map<Boolean, List<Boolean>> nextRan = trace.branches().stream()
+            Map<Boolean, List<Boolean>> nextRan = trace.branchesSincePause().stream()
                     .collect(Collectors.partitioningBy(
                             Trace.Branch::taken,
                             Collectors.mapping(
@@ -194,9 +194,9 @@ public class SnapshotTest {
                 assertThat(contents(vm.settle())).isEqualTo(contents(booting.settle()));
             }
             String uuid = "/proc/sys/kernel/random/uuid";
-            assertThat(vm.read(uuid).text())
+            assertThat(vm.read(uuid).allText())
                     .isNotEmpty()
-                    .isEqualTo(booting.read(uuid).text());
+                    .isEqualTo(booting.read(uuid).allText());
         }
     }
 

@@ -73,7 +73,7 @@ class HiddenChoicesTest {
 
             assertThat(new EventCounts(runner.vm()).inVmstat("pgscan_anon")).isTrue();
             assertThat(runner.readFile("/sys/kernel/mm/transparent_hugepage/khugepaged/defrag")
-                            .text())
+                            .allText())
                     .isEqualTo("1\n");
         }
     }

@@ -43,7 +43,7 @@ class RecorderTest {
             assertThat(plain.completion(4).start())
                     .isLessThan(plain.completion(3).end());
             assertThat(hooked.completion(4)).isEqualTo(plain.completion(4));
-            assertThat(hooked.instructions()).isEqualTo(plain.instructions());
+            assertThat(hooked.instructionCount()).isEqualTo(plain.instructionCount());
         }
     }
 }

@@ -81,7 +81,7 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
             // A state is a list of calls, each wrapped in a Move. GIVEN means that the call keeps its own page numbers.
             Move onExactPages = Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN);
             state = state.then(onExactPages);
-            Code code = outcome.trace().code(call, call);
+            Code code = outcome.trace().coverageOfCalls(call, call);
             if (worker.kernels().hasChangedCode()) {
                 code = code.within(worker.kernels().patch().functions());
             }

@@ -137,7 +137,7 @@ public final class RandomPrograms implements Source {
     public void learn(Job job, JobResult result) {
         knownCode.or(corpus.codeRunByTransitions());
         List<JobResult.RandomCall> mostNewCodeFirst = result.randomCalls().stream()
-                .sorted(Comparator.comparingInt(call -> -call.code().countStretchesNotCoveredBy(knownCode)))
+                .sorted(Comparator.comparingInt(call -> -call.code().countRunsNotCoveredBy(knownCode)))
                 .toList();
         for (int i = 0; i < mostNewCodeFirst.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
             JobResult.RandomCall call = mostNewCodeFirst.get(i);

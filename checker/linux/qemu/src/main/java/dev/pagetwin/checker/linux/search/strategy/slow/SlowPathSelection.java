@@ -81,7 +81,7 @@ final class SlowPathSelection {
     void jobFinished(SlowPath path, JobResult result) {
         Code changed = corpus.kernels().patch().changed();
         Code changedCodeRun = Code.of(result.coverage()).within(changed);
-        boolean ranNewChangedCode = changedCodeRun.countStretchesNotCoveredBy(coverageBeforeLastJob) > 0;
+        boolean ranNewChangedCode = changedCodeRun.countRunsNotCoveredBy(coverageBeforeLastJob) > 0;
         if (ranNewChangedCode) {
             testedInFull.add(path);
         }

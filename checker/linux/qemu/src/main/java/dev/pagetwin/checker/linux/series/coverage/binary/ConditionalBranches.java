@@ -17,7 +17,7 @@ import java.util.Map;
  * to tell which branches belong to the conditions that a patch series changes.
  *
  * <p>The branches are decoded from the Image, the kernel's bootable binary. An <em>instruction number</em> is an
- * instruction's address divided by 4, and cut to 24 bits ({@link Trace#instruction}).
+ * instruction's address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).
  */
 public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line addr2Line) {
     /**
@@ -44,14 +44,14 @@ public record ConditionalBranches(Build build, KernelSymbols symbols, Addr2Line 
                 addr2Line.inlineChains(branches).entrySet()) {
             List<SourceLine> chain =
                     branch.getValue().stream().map(InlinePosition::line).toList();
-            lines.put(Trace.instruction(branch.getKey()), chain);
+            lines.put(Trace.instructionNumber(branch.getKey()), chain);
         }
         return lines;
     }
 
     private static boolean containsAny(FunctionRange function, BitSet instructions) {
-        int first = Trace.instruction(function.address());
-        int end = Trace.instruction(function.end());
+        int first = Trace.instructionNumber(function.address());
+        int end = Trace.instructionNumber(function.end());
         return !instructions.get(first, end).isEmpty();
     }
 

@@ -25,7 +25,7 @@ public final class KernelCallGraph {
 
     /**
      * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins. An
-     * instruction's number is its address divided by 4, and cut to 24 bits ({@link Trace#instruction}).
+     * instruction's number is its address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).
      */
     public static final class Node {
         /** The name, without a suffix such as {@code .constprop.0} that the compiler gives to a specialised copy. */
@@ -43,7 +43,7 @@ public final class KernelCallGraph {
 
         private Node(String symbol, long startAddress, long endAddress) {
             name = symbol.replaceFirst("\\..*", "");
-            first = Trace.instruction(startAddress);
+            first = Trace.instructionNumber(startAddress);
             end = first + (int) (endAddress - startAddress) / A64.INSTRUCTION_BYTES;
         }
     }
@@ -131,7 +131,7 @@ public final class KernelCallGraph {
             int word = image.getInt((int) (pc - imageStart));
             if (A64.isDirectBranch(word)) {
                 Node callee =
-                        at(Trace.instruction(pc) + A64.branchDistance(word)).orElse(null);
+                        at(Trace.instructionNumber(pc) + A64.branchDistance(word)).orElse(null);
                 if (callee != null && callee != function) {
                     callee.callers.add(function);
                 }
@@ -159,7 +159,7 @@ public final class KernelCallGraph {
 
     /** Returns the function that contains the instruction with this number, if there is one. */
     public Optional<Node> at(int instruction) {
-        int instructionsFromStart = instruction - Trace.instruction(imageStart);
+        int instructionsFromStart = instruction - Trace.instructionNumber(imageStart);
         long address = imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
         Map.Entry<Long, Node> entry = functions.floorEntry(address);
         return entry == null || instruction >= entry.getValue().end ? Optional.empty() : Optional.of(entry.getValue());

@@ -43,12 +43,12 @@ public final class KernelSymbols {
     }
 
     /**
-     * Returns the address of the instruction with this number. This is the inverse of {@link Trace#instruction}, which
+     * Returns the address of the instruction with this number. This is the inverse of {@link Trace#instructionNumber}, which
      * divides an address by 4 and drops its high bits.
      */
     public long addressOf(int instruction) {
         long imageStart = imageStart();
-        int instructionsFromStart = instruction - Trace.instruction(imageStart);
+        int instructionsFromStart = instruction - Trace.instructionNumber(imageStart);
         return imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
     }
 

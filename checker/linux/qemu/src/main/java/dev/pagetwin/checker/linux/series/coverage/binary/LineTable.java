@@ -26,7 +26,7 @@ import java.util.TreeSet;
 
 /**
  * Maps each source line of a built kernel to the instructions at which its statements start. An instruction is given
- * by its number: its address divided by 4, and cut to 24 bits ({@link Trace#instruction}).
+ * by its number: its address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).
  *
  * <p>A <em>row</em> of the table pairs one line number with one instruction. {@link LineDump} reads the rows from the
  * debug information. That is slow, so the table is cached in a binary file. The cache starts with the number of source
@@ -96,7 +96,7 @@ public final class LineTable {
      * Packs a row into a long: the line in the upper half, and the instruction in the lower. Rows thus sort by line.
      */
     static long packRow(int line, long address) {
-        return (long) line << Integer.SIZE | Trace.instruction(address);
+        return (long) line << Integer.SIZE | Trace.instructionNumber(address);
     }
 
     /** The files that have code, sorted. */
