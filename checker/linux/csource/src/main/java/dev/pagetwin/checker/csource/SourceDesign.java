@@ -299,24 +299,24 @@ public final class SourceDesign implements Design {
     /** Lists the functions and lines that no run has reached so far, and the CPU features with which the code ran. */
     @Override
     public List<String> notes() {
-        return coverage.report().notes();
+        return coverage.report().fullNotes();
     }
 
     /** Short phrases that say what was not tested, for the summary of a PASS. */
     @Override
     public List<String> notTestedRemarks() {
-        return coverage.report().reservations();
+        return coverage.report().shortNotes();
     }
 
     /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
     @Override
     public List<String> untestedParts() {
         if (inheritedFailures == null || inheritedFailures.names().isEmpty()) {
-            return coverage.report().untested();
+            return coverage.report().untestedChanges();
         }
         // The base has failures, which may hide bugs of the patch. So only code in passing runs counts as tested.
         coverage.keepOnlyPassingRuns();
-        List<String> reasons = new ArrayList<>(coverage.report().untested());
+        List<String> reasons = new ArrayList<>(coverage.report().untestedChanges());
         if (!reasons.isEmpty()) {
             reasons.add("the runs that the base fails too do not count");
         }

@@ -74,7 +74,7 @@ final class UserSources {
         // Register all files for coverage. Then copy each header, with calls inserted that record which code runs.
         List<Path> compiled = new ArrayList<>(cFiles);
         compiled.addAll(headerNames.keySet());
-        coverage.addAll(compiled);
+        coverage.addFiles(compiled);
         for (Map.Entry<Path, String> header : headerNames.entrySet()) {
             String text = CFile.textOf(header.getKey());
             includeDirectory.addHeader(header.getValue(), coverage.instrument(header.getKey(), text));

@@ -79,7 +79,7 @@ public final class ClaimCheck {
         if (!broken.isEmpty()) {
             return base == null ? judgeWithoutBase(broken) : judgeAgainstBase(broken, base);
         }
-        List<Litmus.Case> cases = onTested.unsettledCases();
+        List<Litmus.Case> cases = onTested.casesLeftToJudge();
         for (Fact fact : claim.facts()) {
             List<Litmus.Case> unknown = cases.stream()
                     .filter(testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))
@@ -170,7 +170,7 @@ public final class ClaimCheck {
         if (onlyWithPatch.isEmpty()) {
             return doesNotHold(Cause.BROKEN_ON_BASE_TOO, broken, "; nor does it on the base", /* run= */ null);
         }
-        boolean holdsOnBase = onlyWithPatch.stream().allMatch(onBase::isShownToHold);
+        boolean holdsOnBase = onlyWithPatch.stream().allMatch(onBase::certainlyHoldsFor);
         return brokenIn(onlyWithPatch, holdsOnBase ? "; it does on the base" : "");
     }
 

@@ -30,7 +30,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     }
 
     /** The applicable cases, without the families for which a witness has already proved the claim. */
-    List<Litmus.Case> unsettledCases() {
+    List<Litmus.Case> casesLeftToJudge() {
         List<Litmus.Case> remaining = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(applicableCases())) {
             boolean isProved = needsOneWitness() && family.stream().anyMatch(this::isWitness);
@@ -58,7 +58,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     /** The cases that break the claim. */
     List<Litmus.Case> breakingCases() {
         List<Litmus.Case> breaking = new ArrayList<>();
-        for (List<Litmus.Case> family : Litmus.families(unsettledCases())) {
+        for (List<Litmus.Case> family : Litmus.families(casesLeftToJudge())) {
             // A missing run, or a run with an unknown value, might have made its case a witness.
             boolean mayHideWitness =
                     claim.kind() == Claim.Kind.EXISTS && !family.stream().allMatch(this::isFullyKnown);
@@ -76,7 +76,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         return claim.kind() == Claim.Kind.ASSUME || meetsPreconditions(testCase);
     }
 
-    boolean isShownToHold(Litmus.Case testCase) {
+    boolean certainlyHoldsFor(Litmus.Case testCase) {
         return isFullyKnown(testCase) && claim.holdsFor(testCase, outcomesOf(testCase));
     }
 

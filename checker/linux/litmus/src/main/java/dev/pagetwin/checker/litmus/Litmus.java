@@ -98,7 +98,7 @@ public record Litmus(
         }
 
         /** In a test with {@code any}, a case ends with extra reads of all pages. Returns the program without them. */
-        public Program withoutReadBack() {
+        public Program programWithoutFinalReads() {
             if (!anyChoice.hasAnyLine()) {
                 return program;
             }

@@ -60,7 +60,7 @@ final class BlockDiff {
                 List<BasicBlock> blocks = BlockSplitter.split(function);
                 for (int i = 0; i < blocks.size(); i++) {
                     boolean existedBefore = unmatchedOldBlocks.remove(blocks.get(i).tokens());
-                    changed.set(i, !existedBefore && !blocks.get(i).followsAssertion());
+                    changed.set(i, !existedBefore && !blocks.get(i).runsOnlyWithWarnOrBug());
                 }
                 changed.or(blocksBeforeDeletions(function.name(), blocks));
             }
@@ -90,7 +90,7 @@ final class BlockDiff {
                 if (isDeleted && before.get(i).guard().isEmpty()) {
                     BasicBlock leading = BasicBlock.leadingTo(before, i);
                     int newIndex = newTokens.indexOf(leading.tokens());
-                    if (newIndex >= 0 && !leading.followsAssertion()) {
+                    if (newIndex >= 0 && !leading.runsOnlyWithWarnOrBug()) {
                         found.set(newIndex);
                     }
                 }

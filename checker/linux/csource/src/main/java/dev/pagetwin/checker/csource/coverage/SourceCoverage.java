@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
  * probes that fire.
  *
  * <ol>
- *   <li>{@link #addAll} numbers the blocks of the files, in a {@link ProbeTable}.
+ *   <li>{@link #addFiles} numbers the blocks of the files, in a {@link ProbeTable}.
  *   <li>{@link #instrument} inserts the probes.
  *   <li>At run time the probes call {@link #recordHit}.
  *   <li>{@link #report} describes what never ran.
@@ -75,7 +75,7 @@ public final class SourceCoverage {
      *
      * @throws IOException if a file cannot be read
      */
-    public void addAll(List<Path> files) throws IOException {
+    public void addFiles(List<Path> files) throws IOException {
         for (Path file : files) {
             definitions.addDefinitionsOf(SourceFile.of(file.toString(), CFile.textOf(file)));
         }

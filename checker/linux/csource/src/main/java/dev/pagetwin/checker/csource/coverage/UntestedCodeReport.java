@@ -14,9 +14,9 @@ import java.util.stream.Stream;
  * There are three texts:
  *
  * <ul>
- *   <li>{@link #notes}: the full list;
- *   <li>{@link #reservations}: a short form of that list, for the summary of a PASS;
- *   <li>{@link #untested}: only the code that the user's patch changes.
+ *   <li>{@link #fullNotes}: the full list;
+ *   <li>{@link #shortNotes}: a short form of that list, for the summary of a PASS;
+ *   <li>{@link #untestedChanges}: only the code that the user's patch changes.
  * </ul>
  */
 public final class UntestedCodeReport {
@@ -62,7 +62,7 @@ public final class UntestedCodeReport {
      * Returns the full remarks for a report: the CPU features with which code ran, the functions and lines that never
      * ran, and what pagetwin did in place of the C code.
      */
-    public List<String> notes() {
+    public List<String> fullNotes() {
         Stream<ProbedFunction> locklessReaders = executed.calledFunctions()
                 .filter(probed -> probed.function().name().equals(LOCKLESS_READER));
         List<String> notes = new ArrayList<>();
@@ -79,10 +79,10 @@ public final class UntestedCodeReport {
     }
 
     /**
-     * Returns the caveats for the summary of a PASS. They are a short form of {@link #notes}, with only the first few
+     * Returns the caveats for the summary of a PASS. They are a short form of {@link #fullNotes}, with only the first few
      * names of each kind.
      */
-    public List<String> reservations() {
+    public List<String> shortNotes() {
         // List the exported functions before the static (local) ones. Often a static function was never called only
         // because its exported caller was never called.
         Stream<ProbedFunction> uncalled = executed.uncalledFunctions()
@@ -102,7 +102,7 @@ public final class UntestedCodeReport {
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
-    public List<String> untested() {
+    public List<String> untestedChanges() {
         Stream<ProbedFunction> neverCalled = executed.uncalledFunctions().filter(ProbedFunction::isChanged);
         Stream<ProbedFunction> countNeverAboveOne =
                 executed.functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);

@@ -50,7 +50,7 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
                     cases);
             // Some cases end with added calls that read every page back. Drop these calls, since the runner checks all
             // pages by itself.
-            CaseResult result = runner.run(test, testCase.withProgram(testCase.withoutReadBack()));
+            CaseResult result = runner.run(test, testCase.withProgram(testCase.programWithoutFinalReads()));
             resultsByCase.put(testCase.key(), result);
             return result.skipReason();
         });

@@ -36,7 +36,7 @@ final class EndState {
     static List<String> lines(Litmus test, CaseRunner runner) {
         Litmus.Case firstCase = test.cases().get(0);
         // Some cases end with added calls that read every page back. These calls would change the state.
-        Program program = firstCase.withoutReadBack();
+        Program program = firstCase.programWithoutFinalReads();
         if (program.calls().stream().anyMatch(call -> call.type() == CallType.OBSERVE)) {
             return List.of();
         }

@@ -51,7 +51,7 @@ public final class WholeCalls implements Moves {
         // A test can expand into several cases. Show the first case, without the extra calls that pagetwin may have
         // appended to read all pages back.
         Litmus.Case firstCase = test.cases().get(0);
-        Litmus.Case shownCase = firstCase.withProgram(firstCase.withoutReadBack());
+        Litmus.Case shownCase = firstCase.withProgram(firstCase.programWithoutFinalReads());
         // Turn the calls into the steps of one run, preferably a run that fails.
         SizedRun run = new CaseRunner(design, compare).example(test, shownCase);
         return ServedModel.openRun(run, design, compare).withMoves(new WholeCalls());
