@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.oracle;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 
 /**
- * A function of a kernel, with its instructions numbered as by {@code Trace.instruction}.
+ * A function of a kernel, with its instructions numbered as by {@code Trace.instructionNumber}.
  *
  * @param name the function's symbol, without the suffix of a copy that the compiler has made
  * @param end the first instruction after the function

@@ -55,11 +55,12 @@ final class Symbols {
         List<KernelFunction> functions = new ArrayList<>();
         names.forEach((start, name) -> {
             Long end = names.higherKey(start);
-            // Trace.instruction() numbers an instruction by its address divided by 4, cut to 24 bits. Leave out a
+            // Trace.instructionNumber() numbers an instruction by its address divided by 4, cut to 24 bits. Leave out a
             // symbol that is empty, or within which these numbers wrap around.
             if (end != null && Trace.instructionNumber(start) < Trace.instructionNumber(end)) {
                 String withoutSuffix = name.split("\\.", 2)[0];
-                functions.add(new KernelFunction(withoutSuffix, Trace.instructionNumber(start), Trace.instructionNumber(end)));
+                functions.add(new KernelFunction(
+                        withoutSuffix, Trace.instructionNumber(start), Trace.instructionNumber(end)));
             }
         });
         functions.sort(Comparator.comparingInt(KernelFunction::start));

@@ -205,7 +205,9 @@ public final class MeteredKernel {
         }
         // The duration is in instructions. An exiting process cannot report when it ended, so the whole run counts.
         long duration =
-                call.type() == CallType.EXIT ? trace.instructionCountSincePause() : completion.end() - completion.start();
+                call.type() == CallType.EXIT
+                        ? trace.instructionCountSincePause()
+                        : completion.end() - completion.start();
         // A race cannot interrupt the call later than the largest delay, so the rest of the call is ignored.
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
         return new Profile(trace.preemptionPoints(callNumber), reachableByDelay, trace.footprint(callNumber));

@@ -78,8 +78,8 @@ final class Apt {
     }
 
     /**
-     * As {@link #fetchWithDependencies}, but downloads exactly these versions, without their dependencies. Messages name the first
-     * package.
+     * As {@link #fetchWithDependencies}, but downloads exactly these versions, without their dependencies. Messages
+     * name the first package.
      *
      * @throws SetupException if a package cannot be fetched or unpacked
      */

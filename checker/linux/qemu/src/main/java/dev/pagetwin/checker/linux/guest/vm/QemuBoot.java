@@ -102,6 +102,7 @@ final class QemuBoot {
         Trace settled = guest.acceptsRequests() ? vm.settle() : run;
         vm.reset();
         // completion(0) is the result of the program's only call, the setup. It includes the start and end time.
-        return new Sample(String.valueOf(run.completion(0)), run.instructionCount(), settled.instructionCount(), settled.end());
+        return new Sample(
+                String.valueOf(run.completion(0)), run.instructionCount(), settled.instructionCount(), settled.end());
     }
 }

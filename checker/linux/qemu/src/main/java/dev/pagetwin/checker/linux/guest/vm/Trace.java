@@ -179,7 +179,8 @@ public final class Trace {
     }
 
     /**
-     * Like {@link #branchesSincePause()}, but only the outcomes that first occurred in the calls {@code first} to {@code last}.
+     * Like {@link #branchesSincePause()}, but only the outcomes that first occurred in the calls {@code first} to
+     * {@code last}.
      */
     public List<Branch> branchesOfCalls(int first, int last) {
         return contents.coverage.branchesOfCalls(first, last);

@@ -63,7 +63,10 @@ public class SnapshotTest {
                 new ArrayList<>(List.of(trace.end(), trace.instructionCount(), trace.coverage(), trace.console()));
         for (int call = 0; call <= RACE.calls().size(); call++) {
             parts.addAll(
-                    Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.preemptionPoints(call)));
+                    Arrays.asList(
+                            trace.completion(call),
+                            Arrays.toString(trace.pageTables(call)),
+                            trace.preemptionPoints(call)));
         }
         return parts;
     }

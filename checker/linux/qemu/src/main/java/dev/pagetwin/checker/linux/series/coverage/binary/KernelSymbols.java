@@ -43,8 +43,8 @@ public final class KernelSymbols {
     }
 
     /**
-     * Returns the address of the instruction with this number. This is the inverse of {@link Trace#instructionNumber}, which
-     * divides an address by 4 and drops its high bits.
+     * Returns the address of the instruction with this number. This is the inverse of {@link Trace#instructionNumber},
+     * which divides an address by 4 and drops its high bits.
      */
     public long addressOf(int instruction) {
         long imageStart = imageStart();
