@@ -27,7 +27,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
             return;
         }
         Path patchedKernel = seriesWorkspace.kernelDirectory(seriesWorkspace.jobFor(series.patched()));
-        seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(patchedKernel), lockedDirectory -> {
+        seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(patchedKernel), () -> {
             // Compiling early gains nothing if the base will build quickly. And it is impossible if the base cannot
             // even generate its headers. The real build of the base will report that error.
             if (baseWillBuildQuickly() || !canGenerateBaseHeaders()) {

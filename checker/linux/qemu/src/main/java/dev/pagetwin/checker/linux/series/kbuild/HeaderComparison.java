@@ -5,19 +5,18 @@ import dev.pagetwin.checker.linux.series.kbuild.CompileCommand.CommonHeaders;
 import dev.pagetwin.checker.linux.series.kbuild.Preprocessor.PreprocessorOutput;
 import dev.pagetwin.checker.linux.series.reuse.ChangedHeaders;
 import dev.pagetwin.checker.linux.series.reuse.ChangedMacros;
-import dev.pagetwin.checker.linux.series.reuse.Fingerprints;
+import dev.pagetwin.checker.linux.series.reuse.MovedLines;
 import dev.pagetwin.checker.linux.series.reuse.MustCompile;
 import dev.pagetwin.checker.linux.series.reuse.Preprocessed;
+import dev.pagetwin.checker.linux.series.reuse.SampleFiles;
+import dev.pagetwin.checker.linux.series.reuse.SampleFiles.CommonFingerprints;
 import dev.pagetwin.checker.linux.series.reuse.TranslationUnit;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -32,41 +31,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       TranslationUnit} throws {@link MustCompile}, with the reason.
  * </ol>
  *
- * <p>A changed declaration can give a new error or warning even if no object uses it. To notice that, a few
- * <em>sample</em> files are still compiled. If a sample gives an error or a warning, no object is reused.
- *
- * <p>The samples are chosen by <em>fingerprints</em>. A declaration's fingerprint is a hash of its text and of the
- * declarations that it depends on. Each fingerprint that exists only after the change must occur in some sample.
+ * <p>A changed declaration can give a new error or warning even if no object uses it. To notice that, a few {@link
+ * SampleFiles} are still compiled. If they give an error or a warning, no object is reused.
  */
 final class HeaderComparison {
-    /** The common headers, parsed, either before or after the change. */
-    private record ParsedHeaders(TranslationUnit unit, Fingerprints fingerprints) {
-        static ParsedHeaders of(Preprocessed code) {
-            return new ParsedHeaders(
-                    TranslationUnit.of(/* prefix= */ null, code), Fingerprints.of(/* prefix= */ null, code));
-        }
-    }
-
     /**
-     * One variant of the common headers, before and after the change. If the change affects every file that uses the
-     * variant, {@link #compareCommonHeaders} throws instead of creating this record.
+     * One variant of the common headers, before and after the change.
      *
      * @param macros the macros that differ before and after the change
-     * @param newFingerprints the fingerprints that the headers have only after the change
-     * @param declaresSameNames whether the headers declare the same names in the same way before and after
+     * @param fingerprints needed only to choose the sample files
      */
     private record CommonHeadersChange(
-            ParsedHeaders before,
-            ParsedHeaders after,
-            ChangedMacros macros,
-            Set<Long> newFingerprints,
-            boolean declaresSameNames) {}
-
-    /**
-     * Matches a compiler warning, unless it is about a redefined macro. Those warnings are our own doing: a C file
-     * normally defines {@code pr_fmt} before its includes, but we put the common headers first, and they define it too.
-     */
-    private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
+            TranslationUnit before, TranslationUnit after, ChangedMacros macros, CommonFingerprints fingerprints) {}
 
     /** Holds the preprocessor's output before the change. */
     private final Preprocessor base;
@@ -80,12 +56,8 @@ final class HeaderComparison {
     private final Map<String, byte[]> reusableObjects = new TreeMap<>();
     /** Why each object that is not reusable must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
-    /** The new fingerprints that one of the {@link #sampleCommands} covers. */
-    private final Set<Long> checkedFingerprints = new HashSet<>();
-    /** The changed headers that one of the {@link #sampleCommands} reads. */
-    private final Set<String> checkedHeaders = new HashSet<>();
-    /** The compiler commands of the sample files, which are compiled only to show errors and warnings. */
-    private final List<String> sampleCommands = new ArrayList<>();
+
+    private final SampleFiles samples = new SampleFiles();
 
     /**
      * Prepares the comparison. {@code base} must already have preprocessed the old sources. The changed headers must
@@ -117,12 +89,7 @@ final class HeaderComparison {
         List<CompileCommand> withoutCommonHeaders =
                 commands.stream().filter(command -> command.common() == null).toList();
         compareAll(withoutCommonHeaders, /* commonChange= */ null);
-        // Compile the sample files, which shows new errors and warnings in code that no object uses.
-        MakeOutput output = patched.make().runInParallel(sampleCommands, "checking the changed headers");
-        if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
-            reusableObjects.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
-            reusableObjects.clear();
-        }
+        compileSamples();
         return reusableObjects;
     }
 
@@ -145,18 +112,13 @@ final class HeaderComparison {
      */
     private CommonHeadersChange compareCommonHeaders(CommonHeaders common) throws MustCompile {
         PreprocessorOutput old = base.read(common);
-        ParsedHeaders before = ParsedHeaders.of(parse(old));
-        ParsedHeaders after = ParsedHeaders.of(parseChanged(old, patched.read(common)));
-        // We call movedSince() only as a check, and ignore its result. It throws MustCompile if the change alters a
-        // declaration that affects every file with these headers.
-        after.unit.movedSince(before.unit, headers);
+        Preprocessed oldCode = parse(old);
+        Preprocessed newCode = parseChanged(old, patched.read(common));
+        TranslationUnit before = TranslationUnit.of(/* prefix= */ null, oldCode);
+        TranslationUnit after = TranslationUnit.of(/* prefix= */ null, newCode);
+        after.movedSince(before, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
-        return new CommonHeadersChange(
-                before,
-                after,
-                macros,
-                after.fingerprints.newSince(before.fingerprints),
-                after.fingerprints.declaresSameAs(before.fingerprints));
+        return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
 
     /** Compares files that share a variant of the common headers, or that use none if {@code commonChange} is null. */
@@ -169,7 +131,7 @@ final class HeaderComparison {
         for (CompileCommand command : commands) {
             patched.make().progress().reportPhase("finding the users of the changed headers");
             try {
-                recordIfReusable(command, commonChange, outdated.contains(command));
+                recordReusable(command, commonChange, outdated.contains(command));
             } catch (MustCompile e) {
                 recordMustCompile(command, e);
             }
@@ -178,66 +140,49 @@ final class HeaderComparison {
 
     /** Whether a file's own code, the part after the common headers, may now give another preprocessor output. */
     private boolean mayOwnCodeDiffer(CompileCommand command, @Nullable CommonHeadersChange commonChange) {
+        if (commonChange == null) {
+            return true;
+        }
         try {
-            // A file without common headers must always be preprocessed again. For other files, we check whether the
-            // changed macros or headers may affect the old output.
-            return commonChange == null
-                    || commonChange.macros.mayAffect(base.read(command).code(), headers);
+            return commonChange.macros.mayAffect(base.read(command).code(), headers);
         } catch (MustCompile e) {
-            // The old output is unusable. recordIfReusable() will get the same exception, and its reason is recorded
-            // then.
+            // The old output is unusable. recordReusable() will fail in the same way, and the reason is recorded then.
             return true;
         }
     }
 
     /**
-     * Records a file's object as reusable, or throws if it is not. Also makes the file a sample if it has a new
-     * fingerprint or a changed header that no earlier sample covers.
+     * Records a file's object as reusable, and offers the file as a sample.
      *
      * @param wasPreprocessedAgain false if the change cannot alter the file's own code, so that the old output is used
      * @throws MustCompile if the change affects the object
      */
-    private void recordIfReusable(
+    private void recordReusable(
             CompileCommand command, @Nullable CommonHeadersChange commonChange, boolean wasPreprocessedAgain)
             throws MustCompile {
         PreprocessorOutput old = base.read(command);
         Preprocessed oldCode = parse(old);
         Preprocessed newCode = wasPreprocessedAgain ? parseChanged(old, patched.read(command)) : oldCode;
-        TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before.unit, oldCode);
-        TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after.unit, newCode);
+        TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before, oldCode);
+        TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after, newCode);
         byte[] object =
                 Directories.readBytes(patched.make().workspace().objects().resolve(command.object()));
-        // movedSince() throws if a used declaration has changed. If the declarations have only moved, applyTo()
-        // corrects the line numbers in the object.
-        byte[] withNewLineNumbers = after.movedSince(before, headers).applyTo(object);
+        MovedLines movedLines = after.movedSince(before, headers);
+        byte[] withNewLineNumbers = movedLines.applyTo(object);
         reusableObjects.put(command.object(), withNewLineNumbers);
 
-        Set<Long> fingerprints = newFingerprints(commonChange, oldCode, newCode);
-        // Each changed header must be read by some sample, even if it has no new fingerprint: a change of indentation
-        // alone can give a warning. Below, addAll() returns true if this file has something that no sample has yet.
-        boolean readsUncheckedHeader = checkedHeaders.addAll(after.changedHeadersRead(headers));
-        boolean hasUncheckedDeclaration = checkedFingerprints.addAll(fingerprints);
-        if (hasUncheckedDeclaration || readsUncheckedHeader) {
-            sampleCommands.add(command.diagnosticsCommand());
-        }
+        Set<Long> newFingerprints =
+                SampleFiles.newFingerprints(commonChange == null ? null : commonChange.fingerprints, oldCode, newCode);
+        samples.offer(command.diagnosticsCommand(), after.changedHeadersRead(headers), newFingerprints);
     }
 
-    /** Returns the fingerprints that a file has after the change, and did not have before. */
-    private static Set<Long> newFingerprints(
-            @Nullable CommonHeadersChange commonChange, Preprocessed oldCode, Preprocessed newCode) {
-        if (commonChange == null) {
-            return Fingerprints.of(/* prefix= */ null, newCode).newSince(Fingerprints.of(/* prefix= */ null, oldCode));
+    /** Compiles the sample files. If they give an error or a warning, no object is reusable after all. */
+    private void compileSamples() throws IOException {
+        MakeOutput output = patched.make().runInParallel(samples.commands(), "checking the changed headers");
+        if (output.status() != 0 || SampleFiles.hasWarning(output.text())) {
+            reusableObjects.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
+            reusableObjects.clear();
         }
-        // If the file's own code is unchanged, and the common headers still declare the same names, then the file's own
-        // fingerprints are unchanged too. Only the common headers can have new ones.
-        boolean keptOldOutput = newCode == oldCode;
-        if (commonChange.declaresSameNames && keptOldOutput) {
-            return commonChange.newFingerprints;
-        }
-        Set<Long> added = Fingerprints.of(commonChange.after.fingerprints, newCode)
-                .newSince(Fingerprints.of(commonChange.before.fingerprints, oldCode));
-        added.addAll(commonChange.newFingerprints);
-        return added;
     }
 
     /** Parses the output after the change. Throws {@link MustCompile} if the preprocessor's warnings have changed. */

@@ -64,9 +64,8 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
      * @param version the tree after one of the patches
      */
     Optional<ObjectSet> prepare(ObjectSet base, Overlay version) throws IOException {
-        Set<String> changed = jobs.changedFiles(version);
         Map<String, Overlay.Entry> headers = new TreeMap<>();
-        for (String path : changed) {
+        for (String path : jobs.changedFiles(version)) {
             Overlay.Entry entry = VersionFiles.read(jobs.tree(), version, path);
             if (!CANNOT_ALTER_CONFIG.matcher(path).matches() || isSymlinkBeforeOrAfter(path, entry)) {
                 return Optional.empty();
@@ -78,18 +77,22 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         if (headers.isEmpty()) {
             return Optional.empty();
         }
-        ObjectSet set = workspace.headerSet();
-        String key = Digest.of(base.lastBuiltKey(), headers.toString());
-        // State.HEADERS tells for which base and headers an earlier run made the set. If they differ now, make it anew.
-        if (!set.get(State.HEADERS).equals(key)) {
-            workspace.useCopy(base, set);
-            if (!UNSUPPORTED_CONFIG.matcher(StateFiles.read(workspace.config())).find()) {
-                reuseObjects(headers);
+        ObjectSet prepared = workspace.sets().headers();
+        // An earlier run may have prepared the set already, for the same base and the same headers.
+        String baseAndHeaders = Digest.of(base.lastBuiltKey(), headers.toString());
+        if (!prepared.get(State.HEADERS).equals(baseAndHeaders)) {
+            workspace.useCopy(base, prepared);
+            if (isConfigSupported()) {
+                markUnaffectedObjects(headers);
             }
-            set.set(State.HEADERS, key);
+            prepared.set(State.HEADERS, baseAndHeaders);
         }
-        // REUSED lists the objects that were kept. If there are none, the set is no better than the base's objects.
-        return set.get(State.REUSED).isEmpty() ? Optional.empty() : Optional.of(set);
+        boolean reusesNoObject = prepared.get(State.REUSED).isEmpty();
+        return reusesNoObject ? Optional.empty() : Optional.of(prepared);
+    }
+
+    private boolean isConfigSupported() throws IOException {
+        return !UNSUPPORTED_CONFIG.matcher(StateFiles.read(workspace.config())).find();
     }
 
     private boolean isSymlinkBeforeOrAfter(String path, Overlay.Entry after) throws IOException {
@@ -101,12 +104,12 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
     }
 
     /**
-     * Does steps 2 to 4 of the class comment, and records which objects were reused. The copy from step 1 must be the
-     * workspace's active set, the one that is in make's output directory.
+     * Marks the objects that the changed headers do not affect as up to date. The copy of the base's objects must be in
+     * make's output directory.
      *
      * @param headers the new contents of each changed header, by path
      */
-    private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
+    private void markUnaffectedObjects(Map<String, Overlay.Entry> headers) throws IOException {
         // Put the base's sources and config into the workspace, and preprocess with the old headers.
         KernelJobs.KernelJob baseJob = seriesWorkspace.baseJob();
         Make make = seriesWorkspace
@@ -115,11 +118,34 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         Preprocessor basePreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
         List<CompileCommand> readers = preprocessReaders(basePreprocessor, headers.keySet());
 
-        // Now replace the changed headers. All other sources stay as they are in the base.
+        // Swap in the new headers, preprocess again, and compare.
+        copyIntoSources(headers, make.progress());
+        ChangedHeaders changed = withOldTexts(headers);
+        ObjectSet prepared = workspace.activeSet();
+        Preprocessor patchedPreprocessor =
+                new Preprocessor(make, prepared.directory().resolve("preprocessed"), /* versionKey= */ "");
+        HeaderComparison comparison = new HeaderComparison(basePreprocessor, patchedPreprocessor, changed);
+        Map<String, byte[]> reusable = comparison.findReusable(readers);
+        Directories.delete(patchedPreprocessor.directory());
+
+        // Write the unaffected objects back, which also makes them newer than the headers.
+        for (Map.Entry<String, byte[]> object : reusable.entrySet()) {
+            Files.write(workspace.objects().resolve(object.getKey()), object.getValue());
+        }
+        prepared.set(State.REUSED, String.join("\n", reusable.keySet()));
+        prepared.set(State.REASONS, String.join("\n", comparison.reasonsToCompile()));
+    }
+
+    /** Replaces these headers in the workspace's sources. All other sources stay as they are in the base. */
+    private void copyIntoSources(Map<String, Overlay.Entry> headers, BuildProgress progress) throws IOException {
         Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
         withHeaders.files().putAll(headers);
-        new SourceCopy(workspace, make.progress())
-                .sync(jobs.disk().withOverlay(withHeaders), /* filesWithoutPch= */ Set.of());
+        Snapshot sources = jobs.disk().withOverlay(withHeaders);
+        new SourceCopy(workspace, progress).sync(sources, /* filesWithoutPch= */ Set.of());
+    }
+
+    /** Pairs the new text of each header with its text in the base. */
+    private ChangedHeaders withOldTexts(Map<String, Overlay.Entry> headers) throws IOException {
         ChangedHeaders changed = new ChangedHeaders(this::treePath);
         for (Map.Entry<String, Overlay.Entry> header : headers.entrySet()) {
             changed.add(
@@ -127,20 +153,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
                     readFromBase(header.getKey()).text(),
                     header.getValue().text());
         }
-
-        // Preprocess with the new headers, compare, and write back the objects that can be reused.
-        ObjectSet set = workspace.activeSet();
-        Preprocessor patchedPreprocessor =
-                new Preprocessor(make, set.directory().resolve("preprocessed"), /* versionKey= */ "");
-        HeaderComparison comparison = new HeaderComparison(basePreprocessor, patchedPreprocessor, changed);
-        Map<String, byte[]> reusable = comparison.findReusable(readers);
-        Directories.delete(patchedPreprocessor.directory());
-        for (Map.Entry<String, byte[]> object : reusable.entrySet()) {
-            // This also makes the object newer than the headers.
-            Files.write(workspace.objects().resolve(object.getKey()), object.getValue());
-        }
-        set.set(State.REUSED, String.join("\n", reusable.keySet()));
-        set.set(State.REASONS, String.join("\n", comparison.reasonsToCompile()));
+        return changed;
     }
 
     /**
@@ -153,14 +166,16 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
                 .toList();
         List<CompileCommand> allCommands = new ArrayList<>();
         List<CompileCommand> readers = new ArrayList<>();
-        for (String object :
-                new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()))) {
+        Set<String> objects = new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()));
+        for (String object : objects) {
             String commandFileText =
                     StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
             Optional<CompileCommand> command = CompileCommand.of(workspace, object, commandFileText);
-            command.ifPresent(allCommands::add);
-            if (fileNames.stream().anyMatch(commandFileText::contains)) {
-                command.ifPresent(readers::add);
+            if (command.isPresent()) {
+                allCommands.add(command.get());
+                if (fileNames.stream().anyMatch(commandFileText::contains)) {
+                    readers.add(command.get());
+                }
             }
         }
         // The preprocessor caches its outputs. Delete the outputs of commands that the build no longer has.

@@ -117,7 +117,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     /**
      * Checks that the tree compiles after each patch but the last. Only the syntax of the files that a patch may have
-     * broken is checked; {@link MiddlePatchCheck} explains how they are chosen.
+     * broken is checked; {@link FilesToCheck} explains how they are chosen.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host

@@ -147,8 +147,7 @@ final class KernelCompiler {
      * </ul>
      */
     private Set<String> likelyBrokenFiles(KernelJob job) {
-        Set<String> changedCFiles = job.filesWithoutPch();
-        Set<String> suspects = new TreeSet<>(changedCFiles);
+        Set<String> suspects = new TreeSet<>(job.filesWithoutPch());
         CompileError broken = errorInBase;
         if (broken != null) {
             suspects.addAll(broken.sources());

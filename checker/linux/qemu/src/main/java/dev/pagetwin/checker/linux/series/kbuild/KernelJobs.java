@@ -126,8 +126,8 @@ record KernelJobs(
      * @param hostCodeDigest the series' {@link #hostCodeDigest}; {@link #NO_SERIES_CODE} for the base
      */
     KernelJob jobFor(Overlay version, String hostCodeDigest) throws IOException {
-        Set<String> filesWithoutPch = changedFiles(version);
-        filesWithoutPch.removeIf(path -> !path.endsWith(".c"));
+        Set<String> changedCFiles = changedFiles(version);
+        changedCFiles.removeIf(path -> !path.endsWith(".c"));
         Set<String> paths = pathsInOverlays();
         Kconfig kconfig = Kconfig.read(tree, version, paths);
         Kconfig baseKconfig = Kconfig.read(tree, series.base(), paths);
@@ -145,6 +145,6 @@ record KernelJobs(
         String debugOptions =
                 config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();
         String name = "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
-        return new KernelJob(sources, request, filesWithoutPch, addedOptions, name, key);
+        return new KernelJob(sources, request, changedCFiles, addedOptions, name, key);
     }
 }

@@ -16,19 +16,15 @@ import java.util.stream.Collectors;
  * in a sandbox, and can write only its output directory. {@link KernelCompiler} decides what to run, {@link
  * MakeCommands} composes the command lines, and {@link BuildRunner} runs them.
  *
- * <p>Two wrapper scripts, which are resources of this package, make builds faster. Environment variables named
- * {@code PAGETWIN_*} control them.
+ * <p>Two scripts, which are resources of this package, make builds faster:
  *
  * <ul>
  *   <li>{@code cached-headers} wraps the compiler, and precompiles the common headers. It can also be told to skip a
- *       file, or only to parse it. It then writes no object, and exits with the status {@link MakeOutput#SKIPPED} or
- *       {@link MakeOutput#PARSED}. make treats these as failures, but this class does not count them as errors.
+ *       file, or only to parse it. It then fails on purpose, which this class does not count as an error.
  *   <li>{@code sub-make} wraps make. kbuild starts a recursive make, a <em>sub-make</em>, for each directory, and the
- *       script records these commands. While the Makefiles and the config stay the same, we can <em>replay</em> just
- *       the sub-makes that matter. The alternative, which reads all Makefiles, is called a <em>whole make</em>.
+ *       script records these commands. After an edit of {@code mm/rmap.c}, we can then <em>replay</em> the sub-make of
+ *       {@code mm/}, and need not run {@code make Image}, which reads all Makefiles.
  * </ul>
- *
- * <p>A parameter named {@code phase} is the text that the progress report shows while a command runs.
  *
  * @param filesWithoutPch the C files under test. They are compiled exactly as kbuild asks, without the precompiled
  *     header (PCH)
@@ -44,7 +40,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** The scripts and the header that are installed into the workspace. */
     static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
-    /** The exit status of the script {@code sub-make} if it cannot replay the build, so that a whole make is needed. */
+    /** The exit status of the script {@code sub-make} if it cannot replay the build. */
     private static final int NOT_RECORDED = 97;
 
     /** For a command that needs no further environment variables. */
@@ -63,10 +59,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
 
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        requireNoError(runner().run(
-                        NO_ENVIRONMENT,
-                        commandLines().makeCommand("KCONFIG_ALLCONFIG=" + request, target),
-                        "configuring"));
+        List<String> command = commandLines().makeCommand("KCONFIG_ALLCONFIG=" + request, target);
+        requireNoError(runner().run(NO_ENVIRONMENT, command, "configuring"));
     }
 
     /** Runs {@code make prepare}, which builds kbuild's own tools and the generated headers. */
@@ -75,31 +69,62 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     /**
+     * Builds the Image, and returns the number of files compiled. A first pass compiles only the files {@code
+     * compiledFirst}, so that an error in them shows within seconds. A second pass compiles the rest.
+     *
+     * @throws CompileError if the build fails because of an error in the sources
+     * @throws Unsupported if the build was interrupted, or failed because of the host
+     */
+    int buildImage(Set<String> compiledFirst) throws IOException {
+        MakeOutput firstPass = compileOnly(compiledFirst);
+        List<String> skipped = firstPass.objectsWithExitStatus(MakeOutput.SKIPPED);
+        // make reports a skipped file as started too.
+        int compiledInFirstPass = firstPass.startedObjects().size() - skipped.size();
+        if (firstPass.status() == 0) {
+            // The first pass has skipped nothing, and has already linked the kernel.
+            requireKernel(firstPass);
+            return compiledInFirstPass;
+        }
+        return compiledInFirstPass + compileAllAndLink(skipped);
+    }
+
+    /**
+     * Builds the Image as {@link #buildImage} does, but without the first pass.
+     *
+     * @param outdated the paths of the objects that need compiling, without {@code .o}. They serve only to estimate the
+     *     remaining time
+     */
+    int buildImageInOnePass(List<String> outdated) throws IOException {
+        discardRecordedSubMakes();
+        return compileAllAndLink(outdated);
+    }
+
+    /** Runs {@code make Image}, and returns the number of files compiled. */
+    private int compileAllAndLink(List<String> outdated) throws IOException {
+        MakeOutput output = requireNoError(runWithTimeEstimate(commandLines().makeCommand("Image"), outdated));
+        requireKernel(output);
+        return output.startedObjects().size();
+    }
+
+    /**
+     * Builds the Image by replaying sub-makes, and returns the number of files compiled. The caller must ensure that
+     * only the contents of the {@code edited} files have changed since the last Image was built.
+     */
+    int relink(Set<String> edited) throws IOException {
+        List<String> command = commandLines().replayCommand("--relink", edited);
+        MakeOutput output = runner().run(NO_ENVIRONMENT, command, "compiling the changed files");
+        if (output.status() == NOT_RECORDED) {
+            return buildImage(edited);
+        }
+        return requireNoError(output).startedObjects().size();
+    }
+
+    /**
      * Compiles the given files, as far as the config includes them, and skips all other files. If no other file is out
      * of date, this also links the kernel.
      */
     MakeOutput compileOnly(Set<String> sources) throws IOException {
-        return wholeMake(List.of(skipAllFilesExcept(sources)), "compiling the changed files");
-    }
-
-    /** Returns the environment variable that makes {@code cached-headers} skip all other files. */
-    private static String skipAllFilesExcept(Set<String> sources) {
-        return "PAGETWIN_ONLY=" + String.join(" ", sources);
-    }
-
-    /**
-     * Runs a whole make, which records the sub-makes anew. The target is always the Image, even if we want only a few
-     * objects. If we named an object as the target, make would compile it even if the config leaves it out.
-     */
-    private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
-        discardRecordedSubMakes();
-        // With -k, make goes on after a skipped file.
-        return requireNoError(runner().run(environment, commandLines().makeCommand("-k", "Image"), phase));
-    }
-
-    /** Deletes the directory in which the script {@code sub-make} records the sub-makes. */
-    private void discardRecordedSubMakes() throws IOException {
-        workspace.cache().discard(workspace.recordedSubMakes());
+        return walkAllMakefiles(List.of(skipAllFilesExcept(sources)), "compiling the changed files");
     }
 
     /**
@@ -111,89 +136,42 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      */
     int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
         List<String> environment = List.of(skipAllFilesExcept(filesWithoutPch), "PAGETWIN_SYNTAX=1");
-        // Try the quick way first: replay the recorded sub-makes. That is possible only if the rules are the same.
-        MakeOutput replayed = hasSameBuildRules
-                ? runner().run(environment, commandLines().replayCommand("--visit", filesWithoutPch), phase)
-                : null;
-        // A replay does not regenerate headers, so it may report a false error. In that case too, run a whole make.
-        MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
+        MakeOutput output = hasSameBuildRules
+                ? replayOrWalkAllMakefiles(environment, phase)
+                : walkAllMakefiles(environment, phase);
         Set<String> parsedFiles = Set.copyOf(output.objectsWithExitStatus(MakeOutput.PARSED));
         return parsedFiles.size();
     }
 
-    /**
-     * Builds the Image by replaying sub-makes, and returns the number of files compiled. The caller must ensure that
-     * only the contents of the {@code edited} files have changed since the last Image was built.
-     */
-    int relink(Set<String> edited) throws IOException {
-        MakeOutput output = runner().run(
-                        NO_ENVIRONMENT,
-                        commandLines().replayCommand("--relink", edited),
-                        "compiling the changed files");
-        if (output.status() == NOT_RECORDED) {
-            return buildImage(edited);
-        }
-        return requireNoError(output).startedObjects().size();
+    /** Returns the environment variable that makes {@code cached-headers} skip all other files. */
+    private static String skipAllFilesExcept(Set<String> sources) {
+        return "PAGETWIN_ONLY=" + String.join(" ", sources);
+    }
+
+    /** Replays the sub-makes that compile the {@link #filesWithoutPch}. If that fails, tries the slow way. */
+    private MakeOutput replayOrWalkAllMakefiles(List<String> environment, String phase) throws IOException {
+        List<String> command = commandLines().replayCommand("--visit", filesWithoutPch);
+        MakeOutput replayed = runner().run(environment, command, phase);
+        // A replay does not regenerate headers, so its error may be false.
+        return replayed.hasError() ? walkAllMakefiles(environment, phase) : replayed;
     }
 
     /**
-     * Builds the Image with a whole make, and returns the number of files compiled. A first pass compiles only the
-     * files {@code compiledFirst}, so that an error in them shows within seconds. It skips all other outdated files. A
-     * second pass compiles those, and uses their list to estimate the remaining time.
-     *
-     * @throws CompileError if the build fails because of an error in the sources
-     * @throws Unsupported if the build was interrupted, or failed because of the host
+     * Runs {@code make -k Image}, and records the sub-makes anew. The target is the Image even if we want only a few
+     * objects. If we named an object as the target, make would compile it even if the config leaves it out.
      */
-    int buildImage(Set<String> compiledFirst) throws IOException {
-        MakeOutput output = compileOnly(compiledFirst);
-        List<String> skipped = output.objectsWithExitStatus(MakeOutput.SKIPPED);
-        // make reports a skipped file as started too.
-        int compiled = output.startedObjects().size() - skipped.size();
-        // Status 0 means that the first pass skipped nothing, and has already linked the kernel.
-        if (output.status() != 0) {
-            output = makeImage(skipped);
-            compiled += output.startedObjects().size();
-        }
-        requireKernel(output);
-        return compiled;
-    }
-
-    /**
-     * Builds the Image as {@link #buildImage} does, but without the first pass.
-     *
-     * @param outdated the paths of the objects that need compiling, without {@code .o}. They serve only to estimate the
-     *     remaining time
-     */
-    int buildImageInOnePass(List<String> outdated) throws IOException {
+    private MakeOutput walkAllMakefiles(List<String> environment, String phase) throws IOException {
         discardRecordedSubMakes();
-        MakeOutput output = makeImage(outdated);
-        requireKernel(output);
-        return output.startedObjects().size();
+        // With -k, make goes on after a skipped file.
+        return requireNoError(runner().run(environment, commandLines().makeCommand("-k", "Image"), phase));
     }
 
-    /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
-    private MakeOutput makeImage(List<String> outdated) throws IOException {
-        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), outdated);
-        return requireNoError(runner().run(
-                        NO_ENVIRONMENT,
-                        commandLines().makeCommand("Image"),
-                        outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects())));
+    /** Deletes the directory in which the script {@code sub-make} records the sub-makes. */
+    private void discardRecordedSubMakes() throws IOException {
+        workspace.cache().discard(workspace.recordedSubMakes());
     }
 
-    /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
-    private void requireKernel(MakeOutput output) throws IOException {
-        for (String product : List.of(IMAGE, "vmlinux")) {
-            if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
-                throw new CompileError(
-                        "; make left no " + product,
-                        runner().saveLog(output),
-                        /* output= */ List.of(),
-                        /* sources= */ Set.of());
-            }
-        }
-    }
-
-    /** Runs one-line shell commands in parallel, in the object directory. The status is 0 if all succeed. */
+    /** Runs one-line shell commands in parallel, in make's output directory. The status is 0 if all succeed. */
     MakeOutput runInParallel(List<String> commands, String phase) throws IOException {
         if (commands.isEmpty()) {
             return new MakeOutput("", /* status= */ 0);
@@ -219,12 +197,20 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         program.addAll(files);
         List<String> withoutSuffix =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
-        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), withoutSuffix);
-        MakeOutput output = runner().run(
-                        NO_ENVIRONMENT, program, outputSoFar -> updateEstimate.accept(outputSoFar.startedObjects()));
+        MakeOutput output = runWithTimeEstimate(program, withoutSuffix);
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
+    }
+
+    /**
+     * Runs a command, and shows an estimate of the remaining time.
+     *
+     * @param objects the paths of the objects that the command is expected to compile, without {@code .o}
+     */
+    private MakeOutput runWithTimeEstimate(List<String> command, List<String> objects) throws IOException {
+        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), objects);
+        return runner().run(NO_ENVIRONMENT, command, soFar -> updateEstimate.accept(soFar.startedObjects()));
     }
 
     BuildRunner runner() {
@@ -241,5 +227,18 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
             throw output.toException(runner().saveLog(output));
         }
         return output;
+    }
+
+    /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
+    private void requireKernel(MakeOutput output) throws IOException {
+        for (String product : List.of(IMAGE, "vmlinux")) {
+            if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
+                throw new CompileError(
+                        "; make left no " + product,
+                        runner().saveLog(output),
+                        /* output= */ List.of(),
+                        /* sources= */ Set.of());
+            }
+        }
     }
 }

@@ -30,7 +30,7 @@ record NewWarnings(SeriesWorkspace workspace, BuildCache cache) {
             // these files of the base exactly as kbuild would, before the series is blamed.
             Path result = cache.leaseResultFile(Digest.of(base.directory().toString(), sources.toString()));
             workspace.runOnScratchObjects(
-                    () -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
+                    () -> Files.exists(result), () -> StateFiles.write(result, warningsOfBase(sources)));
             before.addAll(Warning.read(result));
         }
         return Warning.added(before, after);

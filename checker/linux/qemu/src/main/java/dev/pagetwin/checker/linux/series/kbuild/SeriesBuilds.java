@@ -23,12 +23,10 @@ import java.util.regex.Pattern;
  * a version:
  *
  * <ol>
- *   <li>{@link KernelJobs} describes the build as a {@link KernelJob}, which has the sources, the config and a cache
- *       key. If the cache has a kernel with that key, the kernel is returned at once.
- *   <li>{@link SeriesWorkspace} locks the workspace. The workspace keeps several sets of object files, and the set for
- *       this version is <em>activated</em>, that is, moved to make's output directory. A patched version starts from a
- *       copy of the base's objects, so the base is built first.
- *   <li>{@link KernelCompiler} compiles what is out of date, and stores the kernel in the cache.
+ *   <li>Look for its kernel in the cache, under the key of its {@link KernelJob}. If it is there, we are done.
+ *   <li>Lock the workspace, and <em>activate</em> the object files from which make starts: move them to make's output
+ *       directory. A patched version starts from a copy of the base's objects, so the base is built first.
+ *   <li>Let {@link KernelCompiler} compile what is out of date, and store the kernel in the cache.
  * </ol>
  */
 final class SeriesBuilds {
@@ -53,33 +51,33 @@ final class SeriesBuilds {
         this.progress = progress;
         this.series = series;
         String release = readRelease(tree, series.base());
-        // lease() returns the directory of a cache entry, and protects the entry from eviction.
         workspace = new Workspace(cache, cache.lease(BuildCache.Kind.WORKSPACES, release));
         if (!cache.root().toString().matches(Toolchain.KBUILD_PATH)) {
             throw new BadInput(
                     cache.root() + ": kbuild does not accept a space or special character in a path; use --cache");
         }
         progress.reportPhase("reading the tree");
-        // The linker is asked for its version in an empty directory.
-        Path empty = Files.createDirectories(cache.root().resolve("empty"));
-        // Objects are reused only with the same compiler, linker, options and wrapper scripts.
-        String toolsDigest = Digest.of(
-                Make.variablesAndScripts(),
-                tools.compiler() + tools.flags() + tools.kbuildVariables(),
-                tools.version(),
-                tools.run(empty, "ld", "--version").outputOrThrow("the toolchain does not run: "));
+        String toolsDigest = digestOfTools(tools, cache);
         // This directory remembers the digests of the tree's files between runs.
         Path digestIndex = cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString()));
         Snapshot disk = new Snapshot(tree, digestIndex, progress);
-        // A kernel's cache key covers its sources and its config, and also:
-        // - the tools;
-        // - the scripts that extract the kernel's struct layouts;
-        // - the config options as the user wrote them. Two lists of options may give the same .config, and yet
-        //   different messages to the user.
+        // A kernel's cache key also covers the scripts that extract its struct layouts, and the options as the user
+        // wrote them: two lists of options may give the same .config, and yet different messages to the user.
         String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.user();
         KernelJobs jobs = new KernelJobs(tree, disk, release, series, config, otherKeyInputs);
         seriesWorkspace = new SeriesWorkspace(workspace, jobs, tools, toolsDigest, progress);
         compiler = new KernelCompiler(seriesWorkspace, tools, progress);
+    }
+
+    /** Returns a digest of the compiler, linker, options and wrapper scripts. Objects are reused only with the same. */
+    private static String digestOfTools(Toolchain tools, BuildCache cache) throws IOException {
+        // The linker is asked for its version in an empty directory.
+        Path empty = Files.createDirectories(cache.root().resolve("empty"));
+        return Digest.of(
+                Make.variablesAndScripts(),
+                tools.compiler() + tools.flags() + tools.kbuildVariables(),
+                tools.version(),
+                tools.run(empty, "ld", "--version").outputOrThrow("the toolchain does not run: "));
     }
 
     /**
@@ -114,8 +112,9 @@ final class SeriesBuilds {
     Build build(Overlay version) throws IOException {
         KernelJob job = seriesWorkspace.jobFor(version);
         Path kernel = seriesWorkspace.kernelDirectory(job);
+        // Stays 0 if the kernel comes from the cache.
         AtomicInteger compiledFiles = new AtomicInteger();
-        seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), lockedDirectory -> {
+        seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), () -> {
             buildBaseIfNeededAndActivate(version);
             compiledFiles.set(compiler.compile(job));
         });
@@ -133,20 +132,22 @@ final class SeriesBuilds {
         List<String> files = findCFiles(kernel, paths);
         Path cacheEntry = cache.lease(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files));
         DebugInfo info = new DebugInfo(kernel, cacheEntry);
-        seriesWorkspace.runLockedUnlessCached(() -> Files.exists(info.directory()), lockedDirectory -> {
-            buildBaseIfNeededAndActivate(series.patched());
-            boolean objectsAreUpToDate = workspace.activeSet().lastBuiltKey().equals(job.key());
-            if (!objectsAreUpToDate) {
-                compiler.compile(job);
-            }
-            // Switch to a throwaway copy of the objects.
-            workspace.useScratch(workspace.activeSet());
-            Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
-            make.addDebugInfo(files.stream().filter(compiler::hasObject).toList());
-            // Store the relinked vmlinux and the sources in the cache.
-            info.store(workspace.objects(), job.sources());
-        });
+        seriesWorkspace.runLockedUnlessCached(
+                () -> Files.exists(info.directory()), () -> buildDebugInfo(job, files, info));
         return info;
+    }
+
+    /** Compiles some files of the patched kernel again, and stores the new vmlinux and the sources in {@code info}. */
+    private void buildDebugInfo(KernelJob job, List<String> files, DebugInfo info) throws IOException {
+        buildBaseIfNeededAndActivate(series.patched());
+        boolean objectsAreUpToDate = workspace.activeSet().lastBuiltKey().equals(job.key());
+        if (!objectsAreUpToDate) {
+            compiler.compile(job);
+        }
+        workspace.useScratch(workspace.activeSet());
+        Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
+        make.addDebugInfo(files.stream().filter(compiler::hasObject).toList());
+        info.store(workspace.objects(), job.sources());
     }
 
     /**

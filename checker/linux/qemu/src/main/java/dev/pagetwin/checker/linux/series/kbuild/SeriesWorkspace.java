@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
@@ -31,9 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #configure} puts the version's sources and config in place.
  * </ol>
  *
- * <p>A build runs <em>host code</em>: Makefiles, scripts and host programs. A series is untrusted, and by changing host
- * code it can tamper with any object file. So a series is built on a copy of the base's objects. Another series may
- * reuse that copy only if it has the same host code.
+ * <p>A series is untrusted. By changing code that the build runs, such as a Makefile, it can tamper with any object
+ * file. So a series is built on a copy of the base's objects.
  */
 final class SeriesWorkspace {
     private final Workspace workspace;
@@ -45,16 +43,19 @@ final class SeriesWorkspace {
 
     private final BuildProgress progress;
 
-    /** The job that builds the base. */
-    private final KernelJob base;
+    private final KernelJob baseJob;
 
-    /** A digest of the host code of all versions of this series. */
+    /**
+     * A digest of the Makefiles, scripts and programs that a build of this series may run on the host. Two series share
+     * objects only if it is the same.
+     */
     private final String hostCodeDigest;
 
+    /** The files that {@link #editedInBase()} returns. */
     private final Set<String> editedInBase = new TreeSet<>();
 
     /** The cached result of {@link #checkHostTools()}; null before the first call. */
-    private @Nullable Toolchain hostTools;
+    private @Nullable Toolchain checkedTools;
 
     /**
      * A version whose sources and config are in the workspace, ready for make.
@@ -67,6 +68,13 @@ final class SeriesWorkspace {
      */
     record ConfiguredVersion(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
 
+    /** Work that needs the workspace's lock. */
+    @FunctionalInterface
+    interface LockedWork {
+        /** @throws IOException if the tree or the workspace cannot be accessed */
+        void run() throws IOException;
+    }
+
     SeriesWorkspace(Workspace workspace, KernelJobs jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
             throws IOException {
         this.workspace = workspace;
@@ -74,8 +82,8 @@ final class SeriesWorkspace {
         this.tools = tools;
         this.toolsDigest = toolsDigest;
         this.progress = progress;
-        this.base = jobs.jobFor(jobs.series().base(), KernelJobs.NO_SERIES_CODE);
-        this.hostCodeDigest = jobs.hostCodeDigest(base);
+        this.baseJob = jobs.jobFor(jobs.series().base(), KernelJobs.NO_SERIES_CODE);
+        this.hostCodeDigest = jobs.hostCodeDigest(baseJob);
     }
 
     Workspace workspace() {
@@ -87,7 +95,7 @@ final class SeriesWorkspace {
     }
 
     KernelJob baseJob() {
-        return base;
+        return baseJob;
     }
 
     /** Returns the base's files that {@link #configure} found changed since an earlier run built the base's objects. */
@@ -97,7 +105,7 @@ final class SeriesWorkspace {
 
     /** Returns the description of a version's build: its sources, its config and its cache key. */
     KernelJob jobFor(Overlay version) throws IOException {
-        return version.equals(jobs.series().base()) ? base : jobs.jobFor(version, hostCodeDigest);
+        return version.equals(jobs.series().base()) ? baseJob : jobs.jobFor(version, hostCodeDigest);
     }
 
     /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
@@ -108,20 +116,13 @@ final class SeriesWorkspace {
     /**
      * Does some work under the workspace's lock, unless its result is cached. The cache is checked again while waiting
      * for the lock, since the build that holds the lock may produce the same result.
-     *
-     * @param isCached tells whether the result is in the cache
-     * @param work is called with the locked directory
      */
-    void runLockedUnlessCached(BooleanSupplier isCached, Directories.Work work) throws IOException {
-        Directories.Work ifStillNeeded = lockedDirectory -> {
-            if (!isCached.getAsBoolean()) {
-                // Wait for any processes that a killed earlier build has left running.
-                workspace.writerLock().awaitOrphans(progress);
-                work.fill(lockedDirectory);
-            }
-        };
+    void runLockedUnlessCached(BooleanSupplier isCached, LockedWork work) throws IOException {
         while (!isCached.getAsBoolean()) {
-            if (workspace.cache().tryRunLocked(workspace.directory(), ifStillNeeded)) {
+            boolean gotLock = workspace
+                    .cache()
+                    .tryRunLocked(workspace.directory(), lockedDirectory -> runUnlessCached(isCached, work));
+            if (gotLock) {
                 return;
             }
             progress.reportPhase("waiting for another build");
@@ -129,37 +130,47 @@ final class SeriesWorkspace {
         }
     }
 
-    /**
-     * Does some work on a throwaway copy of the base's objects, unless {@code isCached} says that its result exists.
-     */
-    void runOnScratchObjects(BooleanSupplier isCached, Directories.Work work) throws IOException {
-        runLockedUnlessCached(isCached, lockedDirectory -> {
-            // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
-            checkHostTools();
-            workspace.useScratch(baseObjects());
-            work.fill(lockedDirectory);
-        });
+    private void runUnlessCached(BooleanSupplier isCached, LockedWork work) throws IOException {
+        if (!isCached.getAsBoolean()) {
+            // Wait for any processes that a killed earlier build has left running.
+            workspace.writerLock().awaitOrphans(progress);
+            work.run();
+        }
     }
 
     /**
-     * Activates the set of objects from which a version is built. A patched version gets a copy of the base's objects.
-     * <p>If the version changes a header, make would compile every file that includes the header. To save that time,
-     * {@link HeaderObjects} makes a copy of the base's objects, finds the objects that the change cannot affect, and
-     * marks them as up to date. The version then starts from that copy.
+     * Does some work on a throwaway copy of the base's objects, unless {@code isCached} says that its result exists.
      */
+    void runOnScratchObjects(BooleanSupplier isCached, LockedWork work) throws IOException {
+        runLockedUnlessCached(isCached, () -> {
+            // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
+            checkHostTools();
+            workspace.useScratch(baseObjects());
+            work.run();
+        });
+    }
+
+    /** Activates the set of objects from which a version is built. */
     void activateObjectsFor(Overlay version) throws IOException {
         progress.reportPhase("copying objects");
         if (version.equals(jobs.series().base())) {
             workspace.useBase(toolsDigest, baseConfigText());
-            return;
+        } else {
+            activateCopyOfBaseObjects(version);
         }
+    }
+
+    /**
+     * Activates the objects for a patched version. If the version changes a header, make would compile every file that
+     * includes it. To save that time, {@link HeaderObjects} first marks the unaffected objects as up to date.
+     */
+    private void activateCopyOfBaseObjects(Overlay version) throws IOException {
         Optional<ObjectSet> adaptedToHeaders = hasBaseObjects()
                 ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
-            // useSeries() keeps the objects of an earlier build only if that build had the same key. Which objects are
-            // marked as up to date depends on this version's headers, so the key must change when a header changes.
-            // digestsOfHostCode() ensures that: every header counts as host code, since a host program may include it.
+            // These objects suit only this version's headers, so the key must change when a header changes. It does:
+            // digestsOfHostCode() covers every changed header, since a program that the build runs may include it.
             String key =
                     Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
             workspace.useSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
@@ -173,17 +184,17 @@ final class SeriesWorkspace {
      * were last built from other sources.
      */
     ObjectSet baseObjects() {
-        return workspace.baseSet(toolsDigest, baseConfigText());
+        return workspace.sets().base(toolsDigest, baseConfigText());
     }
 
     /** Whether the workspace has a complete build of exactly this base. */
     boolean hasBaseObjects() throws IOException {
-        return baseObjects().lastBuiltKey().equals(base.key());
+        return baseObjects().lastBuiltKey().equals(baseJob.key());
     }
 
     /** Returns the text of the config options that the base requests from Kconfig. */
     private String baseConfigText() {
-        return base.config().text(base.addedOptions());
+        return baseJob.config().text(baseJob.addedOptions());
     }
 
     /**
@@ -196,17 +207,17 @@ final class SeriesWorkspace {
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.reportPhase("copying sources");
         Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), filesWithoutPch);
-        if (job == base) {
+        if (job == baseJob) {
             // The base may have far more or fewer files than the tree that was here before. So drop the workspace's
             // recorded size, and let the cache measure it again.
             workspace.cache().forgetSize(workspace.directory());
             editedInBase.addAll(edited);
         }
-        Path config = workspace.config();
-        String configBefore = StateFiles.read(config);
+        String configBefore = StateFiles.read(workspace.config());
         List<String> notes =
                 new Configurator(make, job.config()).configure(job.sources().digestByPath(), job.addedOptions());
-        boolean hasSameBuildRules = configBefore.equals(StateFiles.read(config)) && deletesNoFile(job, edited);
+        boolean hasSameConfig = configBefore.equals(StateFiles.read(workspace.config()));
+        boolean hasSameBuildRules = hasSameConfig && deletesNoFile(job, edited);
         return new ConfiguredVersion(make, notes, edited, hasSameBuildRules);
     }
 
@@ -220,10 +231,10 @@ final class SeriesWorkspace {
      * checks that these tools are installed.
      */
     private Toolchain checkHostTools() {
-        Toolchain checked = hostTools;
+        Toolchain checked = checkedTools;
         if (checked == null) {
             checked = tools.withSandbox(HostTools.checkAndAddTo(tools.sandbox(), workspace.directory()));
-            hostTools = checked;
+            checkedTools = checked;
         }
         return checked;
     }

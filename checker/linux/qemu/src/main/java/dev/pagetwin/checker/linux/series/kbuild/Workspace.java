@@ -1,17 +1,16 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSets;
 import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,23 +26,10 @@ import java.util.Set;
  * source/      a private copy of the sources (see SourceCopy)
  * objects/     make's output directory, with the objects of the active set
  * active       the name of that set
- * sets/NAME/   the bookkeeping files of each set, and its objects while it is not active
+ * sets/NAME/   the bookkeeping files of each set, and its objects while it is not active (see ObjectSets)
  * </pre>
- *
- * <p>The sets are:
- *
- * <ul>
- *   <li>{@code base-*}, one for each config. The base is trusted, so these sets are kept even when its sources change.
- *       kbuild then recompiles what is out of date.
- *   <li>{@code series}, a copy of a base set, in which the patched kernels are built. A series can run any command
- *       during its build, so it must not see the other sets.
- *   <li>{@code headers}, a copy of a base set, from which a series starts if it changes headers. {@link HeaderObjects}
- *       finds the objects that the change cannot affect, and marks them as up to date in this set.
- *   <li>{@code scratch}, for work whose objects are thrown away.
- * </ul>
  */
 record Workspace(BuildCache cache, Path directory) {
-
     /** The most base sets that are kept. The oldest are deleted. */
     private static final int MAX_CONFIGS = 4;
 
@@ -95,42 +81,35 @@ record Workspace(BuildCache cache, Path directory) {
         return directory.resolve("make.log");
     }
 
-    private ObjectSet namedSet(String name) {
-        return new ObjectSet(directory.resolve("sets").resolve(name));
-    }
-
-    /**
-     * Returns the base set for one toolchain and config.
-     *
-     * @param toolsDigest a digest of the tools that build it
-     * @param requestedConfig the options that are requested from Kconfig, one on each line
-     */
-    ObjectSet baseSet(String toolsDigest, String requestedConfig) {
-        return namedSet("base-" + toolsDigest + "-" + Digest.of(requestedConfig));
-    }
-
-    /** The set that {@link HeaderObjects} makes. */
-    ObjectSet headerSet() {
-        return namedSet("headers");
+    ObjectSets sets() {
+        return new ObjectSets(directory.resolve("sets"));
     }
 
     /** The set that is in {@link #objects}. */
     ObjectSet activeSet() throws IOException {
-        return namedSet(StateFiles.read(directory.resolve("active")));
+        return sets().named(StateFiles.read(directory.resolve("active")));
     }
 
-    /** Switches to the objects of a base. A new config starts from a copy of the most similar config's objects. */
+    /**
+     * Activates the base's objects for one toolchain and config.
+     *
+     * @param toolsDigest a digest of the tools that build it
+     * @param requestedConfig the options that are requested from Kconfig, one on each line
+     */
     void useBase(String toolsDigest, String requestedConfig) throws IOException {
         deactivate();
-        // The base's objects may change now, which makes the series' copy stale. With an empty LINEAGE (the digest that
-        // useSeries() compares), the next useSeries() takes a new copy.
-        namedSet("series").set(State.LINEAGE, "");
-        ObjectSet wanted = baseSet(toolsDigest, requestedConfig);
+        // The base's objects may change now, and the series' objects began as a copy of them.
+        sets().markSeriesObjectsStale();
+        ObjectSet wanted = sets().base(toolsDigest, requestedConfig);
         if (!Files.exists(wanted.directory())) {
-            List<ObjectSet> existing = baseSetsNewestFirst();
-            Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, requestedConfig);
-            // Without a similar set, copy() gets a source that does not exist. It then copies nothing.
-            copy(similar.orElse(wanted), wanted);
+            // A new config starts from the objects of the most similar config.
+            List<ObjectSet> existing = sets().baseSetsNewestFirst();
+            Optional<ObjectSet> similar = ObjectSets.mostSimilar(existing, toolsDigest, requestedConfig);
+            if (similar.isPresent()) {
+                copy(similar.get(), wanted);
+            } else {
+                clear(wanted);
+            }
             // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
             for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
                 cache.discard(existing.get(i).directory());
@@ -140,82 +119,30 @@ record Workspace(BuildCache cache, Path directory) {
         activate(wanted);
     }
 
-    private List<ObjectSet> baseSetsNewestFirst() {
-        return Directories.subdirectories(directory.resolve("sets")).stream()
-                .filter(set -> Directories.name(set).startsWith("base-"))
-                .sorted(Comparator.comparingLong((Path set) -> -set.toFile().lastModified()))
-                .map(ObjectSet::new)
-                .toList();
-    }
-
     /**
-     * Among the sets that the same tools have built, returns the set whose requested config is closest to {@code
-     * requestedConfig}.
-     */
-    private static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String requestedConfig)
-            throws IOException {
-        Optional<ObjectSet> nearest = Optional.empty();
-        long leastDistance = Long.MAX_VALUE;
-        for (ObjectSet set : sets) {
-            long distance = countUnsharedLines(requestedConfig, set.get(State.REQUEST));
-            // A set's name contains the digest of the tools that built it.
-            if (Directories.name(set.directory()).contains(toolsDigest) && distance < leastDistance) {
-                nearest = Optional.of(set);
-                leastDistance = distance;
-            }
-        }
-        return nearest;
-    }
-
-    /** Returns the number of lines that only one of two texts has. Neither text may repeat a line. */
-    private static long countUnsharedLines(String first, String second) {
-        long total = (first + second).lines().count();
-        long distinct = (first + second).lines().distinct().count();
-        // A line that both texts have counts twice in the total, and once among the distinct lines.
-        long shared = total - distinct;
-        return total - 2 * shared;
-    }
-
-    /**
-     * Switches to the set {@code series}. Normally that set is first replaced by a new copy of {@code base}. But the
-     * objects of the previous series are kept if all of these conditions hold:
+     * Activates the objects for a patched kernel. They are a new copy of {@code original}, unless the objects of the
+     * previous series are just as good.
      *
-     * <ul>
-     *   <li>Both series run the same code on the host, so neither can tamper with the other's objects.
-     *   <li>Some file is changed by both series, so keeping the objects can save work.
-     *   <li>The kernel comes out the same as from a new copy.
-     * </ul>
-     *
-     * @param base the set to copy: a base set, or the set {@code headers}
-     * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run. The
-     *     set records it as its {@code LINEAGE}
+     * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run
      * @param changed the files in which the series differs from the base
      */
-    void useSeries(ObjectSet base, String hostCodeDigest, Set<String> changed) throws IOException {
+    void useSeries(ObjectSet original, String hostCodeDigest, Set<String> changed) throws IOException {
         deactivate();
-        ObjectSet series = namedSet("series");
-        List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // If base is the set "headers", REUSED lists the objects that were not recompiled after the change to headers.
-        // Suppose that a.o is one of them, and that only the previous series changed a.c. A new copy would have the old
-        // a.o. But among the previous series' objects, make would recompile a.o, and so might give a different kernel.
-        boolean mayDifferFromNewCopy = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
-        boolean runsSameHostCode = series.get(State.LINEAGE).equals(hostCodeDigest);
-        boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
-        boolean keepsPreviousObjects = runsSameHostCode && sharesFiles && !mayDifferFromNewCopy;
-        if (!keepsPreviousObjects) {
-            copy(base, series);
+        ObjectSet series = sets().series();
+        if (!sets().canKeepSeriesObjects(original, hostCodeDigest, changed)) {
+            copy(original, series);
             series.set(State.LINEAGE, hostCodeDigest);
         }
         series.set(State.CHANGED, String.join("\n", changed));
         activate(series);
     }
 
-    /** Switches to a throwaway copy of a set of objects. No cached kernel is ever linked from this copy. */
+    /** Activates a throwaway copy of a set of objects. No cached kernel is ever linked from this copy. */
     void useScratch(ObjectSet original) throws IOException {
-        useCopy(original, namedSet("scratch"));
+        useCopy(original, sets().scratch());
     }
 
-    /** Replaces {@code set} by a copy of {@code original}, and switches to {@code set}. */
+    /** Replaces {@code set} by a copy of {@code original}, and activates {@code set}. */
     void useCopy(ObjectSet original, ObjectSet set) throws IOException {
         deactivate();
         copy(original, set);
@@ -239,20 +166,22 @@ record Workspace(BuildCache cache, Path directory) {
         new BuildRecovery(this).repair();
     }
 
-    /**
-     * Replaces the set {@code to} by a copy of {@code from}. If {@code from} does not exist, {@code to} is only
-     * deleted. The copy appears atomically.
-     */
+    /** Replaces the set {@code to} by a copy of {@code from}, if that exists. The copy appears atomically. */
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
-        if (!Files.exists(to.objects())) {
-            // The workspace gains a set. Drop its recorded size, so that the cache measures it again.
-            cache.forgetSize(directory);
-        }
-        cache.discard(to.directory());
+        clear(to);
         if (Files.exists(from.directory())) {
             // Copy to a temporary directory, keeping the times that make relies on, and then rename it.
             runShell("rm -rf copy; cp -aT --reflink=auto " + from.directory() + " copy; mv -T copy " + to.directory());
         }
+    }
+
+    /** Deletes a set that is about to be filled anew. */
+    private void clear(ObjectSet set) throws IOException {
+        if (!Files.exists(set.objects())) {
+            // The workspace gains a set. Drop its recorded size, so that the cache measures it again.
+            cache.forgetSize(directory);
+        }
+        cache.discard(set.directory());
     }
 
     /**

@@ -109,7 +109,7 @@ final class MailThread {
 
     /** Returns the slot that the second rule of {@link #takeSingle} gives, or empty if that rule does not apply. */
     private Optional<Integer> slotOfSupersededAncestor(PatchMail patch) {
-        // repliesFrom() is the distance in the thread: 1 for the mail that the patch replies to, 2 for its parent.
+        // The distance is 1 for the mail that the patch replies to, 2 for its parent.
         Optional<PatchMail> nearest = chosen.values().stream()
                 .filter(mail -> supersedes(patch, mail) && patch.hasAncestor(mail))
                 .min(Comparator.comparingInt(patch::distanceFrom));

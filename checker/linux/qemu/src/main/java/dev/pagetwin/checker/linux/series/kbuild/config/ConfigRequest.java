@@ -134,7 +134,6 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
 
     /** Returns the input for Kconfig, in the format of a .config, with the options in {@code extra} switched on. */
     public String text(Collection<String> extra) {
-        // enough() is the text of pagetwin's default config.
         Map<String, String> defaults = parse("default config", KernelConfig.defaultFragment());
         Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
         Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> putLast(values, option, "y"));

@@ -79,35 +79,41 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
      * @param cache keeps the installed UAPI headers between runs
      */
     byte[] compile(UserProgram program, BuildCache cache, Path work) throws IOException {
-        // Null if the program is not a selftest.
-        Path selftestTree = program.tree();
-        // Null if no kernel tree is under test.
-        Path treeUnderTest = copier.linux();
-        // The tree that supplies the UAPI headers: the tree under test, or else the selftest's tree.
-        Path tree = treeUnderTest == null ? selftestTree : treeUnderTest;
-        List<String> files;
         progress.at("compiling " + program.name(), /* steps= */ 0, /* max= */ 0);
-        if (selftestTree != null) {
-            String file = program.file().toString();
-            files = List.of(file);
-            boolean isProgram = Files.isDirectory(selftestTree)
-                    && UserProgram.hasMain(file, copier.read(selftestTree, file).text());
-            if (!isProgram) {
-                throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
-            }
-            copier.copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
-        } else {
-            files = copySources(program, work.resolve("program"));
-            Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
-            if (tree != null) {
-                copier.copyFromTree(tree, PATHS_FOR_C_FILES, work);
-            }
-        }
-        // Without a tree there are no headers to add, so the script gets a directory that does not exist.
-        Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, cache);
-        ScriptStep step = selftestTree == null ? ScriptStep.COMPILE_C_FILES : ScriptStep.COMPILE_SELFTEST;
-        Path binary = runStep(work, headers, step, files);
+        Path selftestTree = program.tree();
+        Path binary = selftestTree == null
+                ? compileCFiles(program, cache, work)
+                : compileSelftest(program.file().toString(), selftestTree, cache, work);
         return Files.readAllBytes(binary);
+    }
+
+    /** Compiles a user's C files, and returns the path of the binary. */
+    private Path compileCFiles(UserProgram program, BuildCache cache, Path work) throws IOException {
+        List<String> files = copySources(program, work.resolve("program"));
+        Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
+        Path treeUnderTest = copier.linux();
+        if (treeUnderTest == null) {
+            // There are no headers to add, so the script gets a directory that does not exist.
+            return runStep(work, work.resolve("none"), ScriptStep.COMPILE_C_FILES, files);
+        }
+        copier.copyFromTree(treeUnderTest, PATHS_FOR_C_FILES, work);
+        return runStep(work, installedHeaders(treeUnderTest, cache), ScriptStep.COMPILE_C_FILES, files);
+    }
+
+    /**
+     * Compiles a selftest, and returns the path of the binary. The UAPI headers come from the tree under test or, if
+     * there is none, from the selftest's own tree.
+     */
+    private Path compileSelftest(String file, Path selftestTree, BuildCache cache, Path work) throws IOException {
+        boolean isProgram = Files.isDirectory(selftestTree)
+                && UserProgram.hasMain(file, copier.read(selftestTree, file).text());
+        if (!isProgram) {
+            throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
+        }
+        copier.copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
+        Path treeUnderTest = copier.linux();
+        Path headers = installedHeaders(treeUnderTest == null ? selftestTree : treeUnderTest, cache);
+        return runStep(work, headers, ScriptStep.COMPILE_SELFTEST, List.of(file));
     }
 
     /**
@@ -151,17 +157,20 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         // The cache entry for this key, which may not exist yet. The lease protects it from eviction.
         Path headers = cache.leaseResultFile(Digest.of(key.toString()));
         if (!Files.exists(headers)) {
-            Directories.withTemporary(Directories.parent(headers), work -> {
-                copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);
-                Path installed = runStep(work, headers, ScriptStep.INSTALL_HEADERS, List.of("make headers"));
-                // The rename may fail because another process has cached the same headers meanwhile. That is no error.
-                boolean moved = installed.toFile().renameTo(headers.toFile());
-                if (!moved && !Files.exists(headers)) {
-                    throw new IOException("the headers cannot be moved");
-                }
-            });
+            Directories.withTemporary(Directories.parent(headers), work -> installHeaders(tree, work, headers));
         }
         return headers;
+    }
+
+    /** Runs {@code make headers} in the directory {@code work}, and moves the result to {@code headers}. */
+    private void installHeaders(Path tree, Path work, Path headers) throws IOException {
+        copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);
+        Path installed = runStep(work, headers, ScriptStep.INSTALL_HEADERS, List.of("make headers"));
+        // The rename may fail because another process has cached the same headers meanwhile. That is no error.
+        boolean moved = installed.toFile().renameTo(headers.toFile());
+        if (!moved && !Files.exists(headers)) {
+            throw new IOException("the headers cannot be moved");
+        }
     }
 
     /**

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.patch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.patch;
 
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The declarations that one patch changes in a header. {@link MiddlePatchCheck} uses them to tell which C files the
- * patch may break. Changes inside function bodies are ignored, since compiling any file that includes the header tests
- * those.
+ * The declarations that one patch changes in a header. They tell which C files the patch may break. Changes inside
+ * function bodies are ignored, since compiling any file that includes the header tests those.
  *
  * @param declarations the words of each declaration that only one version has
  */
-record HeaderEdit(List<List<String>> declarations) {
-    static HeaderEdit of(String path, String before, String after) {
+public record HeaderEdit(List<List<String>> declarations) {
+    /** Compares the texts of a header before and after a patch. */
+    public static HeaderEdit of(String path, String before, String after) {
         List<List<String>> differing = declarationsOf(SourceFile.of(path, before));
         List<List<String>> added = new ArrayList<>();
         for (List<String> declaration : declarationsOf(SourceFile.of(path, after))) {
@@ -35,7 +35,7 @@ record HeaderEdit(List<List<String>> declarations) {
      * Whether the edit may break a C file with this text. A changed function can break only files that name it. A
      * changed type, macro or include can break any file.
      */
-    boolean mayBreak(String text) {
+    public boolean mayBreak(String text) {
         return declarations.stream().anyMatch(words -> !isFunction(words) || text.contains(functionName(words)));
     }
 
