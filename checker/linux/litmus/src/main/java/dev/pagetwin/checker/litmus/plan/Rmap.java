@@ -160,7 +160,7 @@ record Rmap(Pfn head, int pages) {
             // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk.
             // During one system call, it picks the same alternative whenever it gets an equal key. So folios in the
             // same VMAs are walked in the same order.
-            Object key = List.of(order.stops(), isLarge);
+            Object key = List.of(order.vmasOnly(), isLarge);
             return hiddenChoice(key, walks);
         });
     }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
-import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
@@ -39,37 +38,33 @@ import java.util.function.Function;
  *   <li>Map the page, and perhaps free its slot. For an anonymous page, {@link SwapInMapPlans} does that.
  * </ol>
  *
- * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
- * current state allows its next operation. Among the combinators of {@link Plans}, {@code either} explores all of its
- * arguments. {@code prefer} normally takes the first argument that can run, but allows a kernel to take another.
- *
- * <p>{@code m} is always the state of the model. A <em>small</em> page is one that is not part of a large folio.
+ * <p>A plan says which operations of the specification Linux runs, and in what order ({@link Plans}). {@code
+ * prefer(a, b)} says that both are correct, and that Linux normally does {@code a} if it can. {@code either(a, b)} says
+ * that tests must try both. {@code m} is always the state of the model.
  *
  * @param write whether the access is a write
  * @param sizes the folio sizes that the read may allocate
  * @param afterFailedAllocation what runs if the fault cannot allocate a page
  */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFailedAllocation) {
-    /**
-     * Each fault that explores both a large and a small read doubles the number of outcomes. So both reads are explored
-     * only if the process has few small pages in swap: at most as many as fit into this number of large folios.
-     */
+    /** Keeps the number of outcomes small: see {@link #canTryBothReads}. */
     private static final int MAX_FOLIOS_READ_BOTH_WAYS = 3;
 
     /** A fault on an anonymous page ({@code do_swap_page}). */
     Plan anonymousFault() {
-        Function<SlotId, Plan> read = slot -> withState(m -> readLargeOrSmall(m, slot));
-        SwapInMapPlans mapping = new SwapInMapPlans(mm, va, write, afterFailedAllocation);
-        // The plans for the read and the mapping depend on what the lookup has found, so they are built after it.
-        Plan readAndMap = withState(afterLookup -> readUnlessCachedThen(read, mapping.mapAfterRead(afterLookup)));
-        return sequence(runOp(new SwapIn.Lookup(mm, va)), readAndMap);
+        return sequence(runOp(new SwapIn.Lookup(mm, va)), withState(this::readAndMapAnonymousPage));
+    }
+
+    private Plan readAndMapAnonymousPage(Machine afterLookup) {
+        Plan map = new SwapInMapPlans(mm, va, write, afterFailedAllocation).mapAfterRead(afterLookup);
+        return readUnlessCachedThen(this::readFolioOrPage, map);
     }
 
     /** {@code shmem_swapin_folio}, which leaves the page in the page cache. */
     Plan shmemFault() {
         return sequence(
                 runOp(new Shmem.Lookup(mm, va)),
-                readUnlessCachedThen(slot -> readPage(slot, /* bypass= */ false), runOp(new Shmem.SwapIn(mm))));
+                readUnlessCachedThen(this::readPageThroughCache, runOp(new Shmem.SwapIn(mm))));
     }
 
     /**
@@ -95,54 +90,67 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         });
     }
 
-    /**
-     * Chooses between reading a large folio and a single page.
-     *
-     * <p>Pages that were swapped out singly come back as a large folio if they happen to have consecutive, aligned
-     * slots. The model does not know which slots Linux has given them, so the plan explores both reads. It cannot do so
-     * if that would give too many outcomes, or if the model's own slots allow no large read. It then makes one read,
-     * and records a <em>model limit</em>: the results that depend on the choice are reported as unknown.
-     */
-    private Plan readLargeOrSmall(Machine m, SlotId slot) {
-        // Each kind of read bypasses the swap cache if it can.
-        Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
-        Plan large = prefer(readLarge(slot, /* bypass= */ true), readLarge(slot, /* bypass= */ false));
-        // The order of the smallest large folio that is enabled.
-        int order = sizes.hasSmallerOrders() ? FolioSizes.MIN_LARGE_ORDER : sizes.largestOrder();
-        if (!couldReadSmallPagesAsFolio(m, order)) {
-            return prefer(large, small);
-        }
-        // The model gives small folios their own area of slots, so a slot tells how its page was swapped out.
-        int smallPagesInSwap = m.mm(mm)
-                .ptes()
-                .count(pte -> pte instanceof Pte.Swap entry && Allocation.isSlotForSmallFolios(m, entry.slot()));
-        boolean hasOneLargeSize = order == sizes.largestOrder();
-        int folioPages = 1 << order;
-        boolean hasFewOutcomes = hasOneLargeSize && smallPagesInSwap <= MAX_FOLIOS_READ_BOTH_WAYS * folioPages;
-        // A large read needs the slot and the address to lie at the same offset within the folio.
-        boolean isAligned = slot.index() % folioPages == va.index() % folioPages;
-        if (hasFewOutcomes && hasConsecutiveEntries(m, order) && isAligned) {
-            return either(large, small);
-        }
-        return sequence(recordModelLimit(PlanLimit.ORDER_OF_SLOTS), prefer(large, small));
-    }
+    // ---- the reads
 
     /**
-     * Reads one page. With {@code bypass}, the read bypasses the swap cache. A read through the swap cache is followed
-     * by readahead.
+     * Reads a large folio if possible, and otherwise a single page.
+     *
+     * <p>There is one hard case. Say that pages 0 to 3 were swapped out one by one. If Linux happened to give them the
+     * slots 8 to 11, it reads them back as one large folio. With the slots 8, 10, 9 and 11 it reads a single page. The
+     * model does not know which slots Linux gave them, so it tries both reads.
      */
+    private Plan readFolioOrPage(SlotId slot) {
+        return withState(m -> {
+            Plan pageRead = prefer(readPage(slot, /* bypass= */ true), readPageThroughCache(slot));
+            Plan folioRead = prefer(readFolio(slot, /* bypass= */ true), readFolio(slot, /* bypass= */ false));
+            int smallestLargeOrder = sizes.hasSmallerOrders() ? FolioSizes.MIN_LARGE_ORDER : sizes.largestOrder();
+            if (!couldReadSmallPagesAsFolio(m, smallestLargeOrder)) {
+                return prefer(folioRead, pageRead);
+            }
+            if (canTryBothReads(m, slot, smallestLargeOrder)) {
+                return either(folioRead, pageRead);
+            }
+            // Make just one read, and report the results that depend on this choice as unknown.
+            return sequence(recordModelLimit(PlanLimit.ORDER_OF_SLOTS), prefer(folioRead, pageRead));
+        });
+    }
+
+    /** A read through the swap cache is followed by readahead. */
+    private Plan readPageThroughCache(SlotId slot) {
+        return sequence(readPage(slot, /* bypass= */ false), new ReadaheadPlans(mm, va).afterRead());
+    }
+
+    /** Reads one page. With {@code bypass}, the page does not enter the swap cache. */
     private Plan readPage(SlotId slot, boolean bypass) {
-        return sequence(
-                Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new SwapIn.Read(mm, page, bypass)),
-                bypass ? DO_NOTHING : new ReadaheadPlans(mm, va).afterRead());
+        return Allocation.withFolioForSwapRead(slot, /* order= */ 0, page -> new SwapIn.Read(mm, page, bypass));
     }
 
     /** Reads the largest folio whose swap entries are consecutive. Only a synchronous device allows that. */
-    private Plan readLarge(SlotId slot, boolean bypass) {
+    private Plan readFolio(SlotId slot, boolean bypass) {
         return sizes.largestOrderThatCanRun(order -> when(
                 m -> isSynchronousDevice(m) && hasConsecutiveEntries(m, order),
                 Allocation.withFolioForSwapRead(slot, order, page -> new LargeSwapIn.Read(mm, page, order, bypass)),
                 CANNOT_RUN));
+    }
+
+    // ---- when a large folio can be read
+
+    /**
+     * Whether the model can try both reading a folio of this order and reading a single page. Its own slots must allow
+     * the folio. And since each such fault doubles the number of outcomes, the pages that were swapped out singly must
+     * fit into {@link #MAX_FOLIOS_READ_BOTH_WAYS} folios.
+     */
+    private boolean canTryBothReads(Machine m, SlotId slot, int order) {
+        int folioPages = 1 << order;
+        // The model gives small folios their own area of slots, so a slot tells how its page was swapped out.
+        int pagesSwappedSingly = m.mm(mm)
+                .ptes()
+                .count(pte -> pte instanceof Pte.Swap entry && Allocation.isSlotForSmallFolios(m, entry.slot()));
+        boolean isOnlyLargeOrder = order == sizes.largestOrder();
+        boolean hasFewOutcomes = isOnlyLargeOrder && pagesSwappedSingly <= MAX_FOLIOS_READ_BOTH_WAYS * folioPages;
+        // The slot and the address must lie at the same offset within the folio.
+        boolean isAligned = slot.index() % folioPages == va.index() % folioPages;
+        return hasFewOutcomes && hasConsecutiveEntries(m, order) && isAligned;
     }
 
     /**

@@ -66,15 +66,12 @@ final class VmaPlans {
 
     /** mmap with {@code MAP_FIXED}, which first unmaps the range. */
     static Plan mmap(Call call, PageRange range) {
+        MmId mm = range.mm();
+        Prot prot = requestedProt(call);
+        boolean mte = call.has(Arg.MTE);
         Op map = call.is(Arg.MAP, "shared")
-                ? new Shmem.Mmap(
-                        range.mm(),
-                        range.va(),
-                        range.len(),
-                        Offset.of(call.get(Arg.OFF)),
-                        requestedProt(call),
-                        call.has(Arg.MTE))
-                : new Mmap(range.mm(), range.va(), range.len(), requestedProt(call), call.has(Arg.MTE));
+                ? new Shmem.Mmap(mm, range.va(), range.len(), Offset.of(call.get(Arg.OFF)), prot, mte)
+                : new Mmap(mm, range.va(), range.len(), prot, mte);
         return sequence(munmap(range), runOp(map));
     }
 
@@ -105,26 +102,36 @@ final class VmaPlans {
         return repeat(firstThatCanRun(runOp(new Batch.Zap(mm)), runOp(new Zap(mm))));
     }
 
-    /** mprotect on a mapped range. Linux takes one VMA at a time, and skips a VMA whose flags do not change. */
+    // ---- mprotect
+
+    /** mprotect on a mapped range. Linux takes one VMA at a time. */
     static Plan mprotect(PageRange range, Prot prot, boolean mte) {
-        MmId mm = range.mm();
+        return range.forEachVma((vma, part) -> mprotectInOneVma(vma, part, prot, mte));
+    }
+
+    private static Plan mprotectInOneVma(Vma vma, PageRange part, Prot prot, boolean mte) {
+        boolean addsMte = mte && !vma.mte();
+        if (vma.prot() == prot && !addsMte) {
+            return DO_NOTHING;
+        }
+        MmId mm = part.mm();
         // One step for a single PTE: clear the tags of its page if that is still to be done, or else change the PTE.
-        Plan single = firstThatCanRun(runOp(new Mprotect.ClearTags(mm)), runOp(new Mprotect.ChangePte(mm)));
-        return range.forEachVma((vma, part) -> {
-            boolean addsMte = mte && !vma.mte();
-            if (vma.prot() == prot && !addsMte) {
-                return DO_NOTHING;
-            }
-            return sequence(
-                    runOp(new Mprotect(mm, part.va(), part.len(), prot, mte)),
-                    pteLoop(new Batch.Protect(mm), single, Plans::repeat),
-                    // If the call adds PROT_MTE from the middle of a folio on, the PTEs may now match the earlier PTEs
-                    // of the folio. The model may then fold them into a contpte block, but Linux 7.3 does not. Record
-                    // that, so that the PTEs' contiguous bit is reported as unknown.
-                    when(
-                            m -> addsMte && startsInMiddleOfFolio(m, part),
-                            onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.FOLD_AFTER_TAGGING))));
-        });
+        Plan singlePte = firstThatCanRun(runOp(new Mprotect.ClearTags(mm)), runOp(new Mprotect.ChangePte(mm)));
+        return sequence(
+                runOp(new Mprotect(mm, part.va(), part.len(), prot, mte)),
+                pteLoop(new Batch.Protect(mm), singlePte, Plans::repeat),
+                addsMte ? recordIfContiguousBitIsUnknown(part) : DO_NOTHING);
+    }
+
+    /**
+     * Say that a folio of 16 pages had {@code PROT_MTE} on pages 0 to 7, and has now got it on pages 8 to 15. All its
+     * PTEs match, so the model may fold them into a contpte block. Linux 7.3 does not. This records that difference, so
+     * that the PTEs' contiguous bit is reported as unknown.
+     */
+    private static Plan recordIfContiguousBitIsUnknown(PageRange newlyTagged) {
+        return when(
+                m -> startsInMiddleOfFolio(m, newlyTagged),
+                onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.FOLD_AFTER_TAGGING)));
     }
 
     /**
@@ -152,61 +159,65 @@ final class VmaPlans {
      * @param loop turns the plan for one round into the whole loop
      */
     static Plan pteLoop(Op batch, Plan single, UnaryOperator<Plan> loop) {
-        // Without any large folio the releases do not differ. With one, 7.3 tries a batch first in each round.
-        return when(
-                m -> m.folios().any(Folio::large),
-                onLinux612Or73(loop.apply(single), loop.apply(firstThatCanRun(runOp(batch), single))),
-                loop.apply(single));
+        Plan oneByOne = loop.apply(single);
+        Plan inBatches = loop.apply(firstThatCanRun(runOp(batch), single));
+        // Without any large folio the releases do not differ.
+        return when(m -> m.folios().any(Folio::large), onLinux612Or73(oneByOne, inBatches), oneByOne);
     }
+
+    // ---- fork
 
     /**
      * fork: copies the PTEs one by one or in batches. A test may make an allocation fail. The child is then torn down,
      * and the fork is tried again.
      */
     static Plan fork(MmId mm, MmId child) {
-        Plan failAndTearDown = sequence(runOp(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zapRemainingPtes(child));
-        Plan sharePage = orInjectedFailure(runOp(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
-        Plan copyPage =
-                Allocation.withFreePage(page -> new ForkCopy(mm, page), /* afterFailure= */ zapRemainingPtes(child));
-        // For the next PTE: share a whole batch if possible, or else share one page, or else copy the page.
-        Plan copyNext = firstThatCanRun(runOp(new Batch.Fork(mm)), sharePage, copyPage);
-        Plan copyAll = repeatWhile(m -> m.beingForked(child), copyOrSkipNextPte(copyNext, mm));
+        Plan copy = copyNextPte(mm, child);
+        Plan copyOrSkip = withStateAndKernel((m, kernel) -> copyOrSkipNextPte(m, kernel, mm, copy));
+        Plan copyAll = repeatWhile(m -> m.beingForked(child), copyOrSkip);
         // A failed fork leaves no child, so it is repeated until the child exists.
         return repeatWhile(m -> !m.alive(child), sequence(runOp(new Fork(mm, child)), copyAll));
     }
 
+    /** Shares a whole batch of pages with the child if possible, or else shares one page, or else copies the page. */
+    private static Plan copyNextPte(MmId mm, MmId child) {
+        Plan failAndTearDown = sequence(runOp(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zapRemainingPtes(child));
+        Plan sharePage = orInjectedFailure(runOp(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
+        Plan copyPage =
+                Allocation.withFreePage(page -> new ForkCopy(mm, page), /* afterFailure= */ zapRemainingPtes(child));
+        return firstThatCanRun(runOp(new Batch.Fork(mm)), sharePage, copyPage);
+    }
+
     /**
-     * Copies the next PTE of a fork, or skips it. Linux copies no PTEs of a VMA without an {@code anon_vma}. A VMA that
-     * maps only the zero page has an {@code anon_vma} only if it had a real page earlier. The model does not remember
-     * that for each VMA. So if the test has ever allocated a page, the plan explores both copying and skipping.
+     * Decides whether fork copies the next PTE, or skips it. Linux skips all PTEs of a VMA without an {@code anon_vma}.
+     * A VMA that maps only the zero page has an {@code anon_vma} only if it had a real page earlier. The model does not
+     * remember that for each VMA. So if the test has ever allocated a page, both copying and skipping are tried.
      */
-    private static Plan copyOrSkipNextPte(Plan copy, MmId mm) {
-        Op skipOp = new ZeroPage.Skip(mm);
-        Plan skip = runOp(skipOp);
-        return withStateAndKernel((m, kernel) -> {
-            boolean isNextPteZeroPage = skipOp.guard(m) == null; // Skip is rejected for any other PTE
-            if (!isNextPteZeroPage) {
-                return copy;
-            }
-            Forking fork = m.call(mm, Forking.class);
-            Va nextToCopy = fork.next();
-            IdMap<Va, Pte> ptes = m.mm(mm).ptes();
-            List<Va> populated = PageRange.ofVma(m, mm, nextToCopy).pages().stream()
-                    .filter(ptes::has)
-                    .toList();
-            boolean mapsOnlyZeroPage = populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero);
-            if (!mapsOnlyZeroPage) {
-                return copy;
-            }
-            // The choice is made once for each VMA, at its first PTE. The later PTEs follow that choice.
-            Va firstOfVma = populated.get(0);
-            if (!firstOfVma.equals(nextToCopy)) {
-                boolean firstWasCopied = m.mm(fork.child()).ptes().has(firstOfVma);
-                return firstWasCopied ? copy : skip;
-            }
+    private static Plan copyOrSkipNextPte(Machine m, KernelChoices kernel, MmId mm, Plan copy) {
+        Op skipZeroPage = new ZeroPage.Skip(mm);
+        boolean isNextPteZeroPage = skipZeroPage.guard(m) == null; // Skip is rejected for any other PTE
+        if (!isNextPteZeroPage) {
+            return copy;
+        }
+        Forking fork = m.call(mm, Forking.class);
+        Va nextToCopy = fork.next();
+        IdMap<Va, Pte> ptes = m.mm(mm).ptes();
+        List<Va> populated = PageRange.ofVma(m, mm, nextToCopy).pages().stream()
+                .filter(ptes::has)
+                .toList();
+        boolean mapsOnlyZeroPage = populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero);
+        if (!mapsOnlyZeroPage) {
+            return copy;
+        }
+        Plan skip = runOp(skipZeroPage);
+        // The choice is made once for each VMA, at its first PTE. The later PTEs follow that choice.
+        Va firstOfVma = populated.get(0);
+        if (firstOfVma.equals(nextToCopy)) {
             boolean mayHaveAnonVma = kernel.hasAllocatedPages();
             return mayHaveAnonVma ? either(skip, copy) : skip;
-        });
+        }
+        boolean firstWasCopied = m.mm(fork.child()).ptes().has(firstOfVma);
+        return firstWasCopied ? copy : skip;
     }
 
     /** {@code MADV_DONTFORK}, {@code MADV_WIPEONFORK} and their opposites. */

@@ -14,35 +14,34 @@ import java.util.function.Predicate;
 
 /**
  * Lists the orders in which {@code rmap_walk} can find the mappings of a folio. The order matters if the walk ends
- * early, such as at a locked VMA, because the mappings after that point stay mapped. {@link Rmap} then tries each
- * order.
+ * early, such as at a locked VMA, because the mappings after that point stay mapped. {@link Rmap} tries each order.
+ *
+ * <p>For example, a parent maps a page in a locked VMA, and its child maps the page in an unlocked VMA. One walk visits
+ * the parent and ends there. The other walk visits the child first, and then ends at the parent.
  *
  * <p>Linux sorts the VMAs by {@code vm_pgoff}, and VMAs with equal offsets by when they last changed. The model knows
  * neither the offset nor the time. So it assumes that the VMAs of one process come in the order of the folio's pages,
  * and that the processes may come in any order.
  *
- * <p>For example, a parent maps a page in a locked VMA, and its child maps the page in an unlocked VMA. One walk visits
- * the parent and ends there. The other walk visits the child first, and then ends at the parent.
- *
  * @param visitsByProcess for each process, the VMAs that map the folio, up to and including the first that ends the
  *     walk
  */
-record WalkOrder(List<List<Visit>> visitsByProcess) {
+record WalkOrder(List<List<VmaVisit>> visitsByProcess) {
     /** The addresses that the walk visits in one VMA, and whether the last of them ends the walk. */
-    private record Visit(PageRange vma, List<Address> addresses, boolean endsWalk) {}
+    private record VmaVisit(PageRange vma, List<Address> addresses, boolean endsWalk) {}
 
-    /** A {@code Visit} without its addresses, so that it can be equal for different folios in the same VMA. */
-    record Stop(PageRange vma, boolean endsWalk) {}
+    /** A VMA that the walk may visit, and whether the walk would end there. */
+    record VisitedVma(PageRange vma, boolean endsWalk) {}
 
     /** Groups the addresses that map a folio by process and by VMA. */
     static WalkOrder of(Machine m, List<Address> addresses, Predicate<Address> endsWalk) {
-        List<List<Visit>> visitsByProcess = new ArrayList<>();
+        List<List<VmaVisit>> visitsByProcess = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             List<Address> addressesOfProcess = addresses.stream()
                     .filter(address -> address.mm().equals(mm))
                     .sorted(Comparator.comparingInt(address -> pfnAt(m, address)))
                     .toList();
-            visitsByProcess.add(visits(m, addressesOfProcess, endsWalk));
+            visitsByProcess.add(groupByVma(m, addressesOfProcess, endsWalk));
         }
         return new WalkOrder(visitsByProcess);
     }
@@ -54,82 +53,87 @@ record WalkOrder(List<List<Visit>> visitsByProcess) {
     }
 
     /** Groups the addresses of one process by VMA, up to and including the address that ends the walk. */
-    private static List<Visit> visits(Machine m, List<Address> addresses, Predicate<Address> endsWalk) {
-        List<Visit> visits = new ArrayList<>();
-        int next = 0;
-        boolean hasEnded = false;
-        // Each round collects the consecutive addresses that lie in one VMA.
-        while (next < addresses.size() && !hasEnded) {
-            Address firstInVma = addresses.get(next);
-            PageRange vma = PageRange.ofVma(m, firstInVma.mm(), firstInVma.va());
-            int first = next;
-            while (next < addresses.size()
-                    && !hasEnded
-                    && addresses.get(next).va().isIn(vma.va(), vma.len())) {
-                hasEnded = endsWalk.test(addresses.get(next));
-                next++;
+    private static List<VmaVisit> groupByVma(Machine m, List<Address> addresses, Predicate<Address> endsWalk) {
+        List<VmaVisit> visits = new ArrayList<>();
+        int firstInVma = 0;
+        for (int i = 0; i < addresses.size(); i++) {
+            Address first = addresses.get(firstInVma);
+            PageRange vma = PageRange.ofVma(m, first.mm(), first.va());
+            List<Address> addressesInVma = addresses.subList(firstInVma, i + 1);
+            if (endsWalk.test(addresses.get(i))) {
+                visits.add(new VmaVisit(vma, addressesInVma, /* endsWalk= */ true));
+                break;
             }
-            visits.add(new Visit(vma, addresses.subList(first, next), hasEnded));
+            boolean isNextInSameVma =
+                    i + 1 < addresses.size() && addresses.get(i + 1).va().isIn(vma.va(), vma.len());
+            if (!isNextInSameVma) {
+                visits.add(new VmaVisit(vma, addressesInVma, /* endsWalk= */ false));
+                firstInVma = i + 1;
+            }
         }
         return visits;
     }
 
-    /** The VMAs, and whether each ends the walk. If two folios have equal lists, Linux walks both in the same order. */
-    List<Stop> stops() {
+    /** The VMAs without the folio's addresses. If two folios have equal lists, Linux walks both in the same order. */
+    List<VisitedVma> vmasOnly() {
         return visitsByProcess.stream()
                 .flatMap(List::stream)
-                .map(visit -> new Stop(visit.vma(), visit.endsWalk()))
+                .map(visit -> new VisitedVma(visit.vma(), visit.endsWalk()))
                 .toList();
     }
 
     /**
-     * Returns each possible walk as a list of addresses. Any process that has an address that ends the walk may be the
-     * <em>ending process</em>. The walk begins with some VMAs of the other processes, or with none. It then goes
-     * through the ending process, up to that address.
+     * Returns each possible walk as a list of addresses. Each process in which the walk can end is tried as the last
+     * process. A walk begins with some VMAs of the other processes, or with none, and then goes through the last one.
      *
-     * @param isLarge whether the folio is large. For a large folio, two walks are duplicates if they visit the same
-     *     addresses. For a small folio, it is enough that they visit the same addresses before the ending process
+     * @param isLarge whether the folio is large, which decides what counts as a duplicate walk
      */
     List<List<Address>> possibleWalks(boolean isLarge) {
-        Map<Set<Address>, List<Address>> distinct = new LinkedHashMap<>();
-        for (List<Visit> endingProcess : visitsByProcess) {
-            if (endingProcess.stream().anyMatch(Visit::endsWalk)) {
-                for (List<Address> beginning : possibleBeginnings(endingProcess)) {
-                    List<Address> walk = followedBy(beginning, endingProcess);
-                    Set<Address> keyOfDuplicates = Set.copyOf(isLarge ? walk : beginning);
-                    distinct.putIfAbsent(keyOfDuplicates, walk);
-                }
+        Map<Set<Address>, List<Address>> distinctWalks = new LinkedHashMap<>();
+        for (List<VmaVisit> lastProcess : visitsByProcess) {
+            if (lastProcess.stream().noneMatch(VmaVisit::endsWalk)) {
+                continue;
+            }
+            for (List<Address> beginning : possibleBeginnings(lastProcess)) {
+                List<Address> walk = followedBy(beginning, lastProcess);
+                // Of the walks that visit the same addresses, only the first is kept. For a small folio, the addresses
+                // in the last process are left out of that comparison.
+                Set<Address> comparedAddresses = Set.copyOf(isLarge ? walk : beginning);
+                distinctWalks.putIfAbsent(comparedAddresses, walk);
             }
         }
-        return List.copyOf(distinct.values());
+        return List.copyOf(distinctWalks.values());
     }
 
     /**
-     * Lists what a walk may visit before it comes to {@code endingProcess}: the first few VMAs of each other process,
-     * in every combination. For example, if one other process has the VMAs a and b, and another has c, the beginnings
-     * are [], [a], [a, b], [c], [a, c] and [a, b, c].
+     * Lists what a walk may visit before it comes to {@code lastProcess}: the first few VMAs of each other process, in
+     * every combination. For example, if one other process has the VMAs a and b, and another has c, the beginnings are
+     * [], [a], [a, b], [c], [a, c] and [a, b, c].
      */
-    private List<List<Address>> possibleBeginnings(List<Visit> endingProcess) {
+    private List<List<Address>> possibleBeginnings(List<VmaVisit> lastProcess) {
         List<List<Address>> beginnings = List.of(List.of());
-        for (List<Visit> other : visitsByProcess) {
-            if (other.equals(endingProcess)) {
-                continue;
+        for (List<VmaVisit> process : visitsByProcess) {
+            if (!process.equals(lastProcess)) {
+                beginnings = withExtensions(beginnings, process);
             }
-            List<Visit> visitsBeforeEnd =
-                    other.stream().filter(visit -> !visit.endsWalk()).toList();
-            // Keep each beginning so far, and also extend it by the first 1, 2, ... VMAs of this process.
-            List<List<Address>> extended = new ArrayList<>(beginnings);
-            for (int count = 1; count <= visitsBeforeEnd.size(); count++) {
-                for (List<Address> beginning : beginnings) {
-                    extended.add(followedBy(beginning, visitsBeforeEnd.subList(0, count)));
-                }
-            }
-            beginnings = extended;
         }
         return beginnings;
     }
 
-    private static List<Address> followedBy(List<Address> beginning, List<Visit> visits) {
+    /** Returns the beginnings as they are, and also extended by the first 1, 2, ... VMAs of one more process. */
+    private static List<List<Address>> withExtensions(List<List<Address>> beginnings, List<VmaVisit> process) {
+        List<VmaVisit> visitsBeforeEnd =
+                process.stream().filter(visit -> !visit.endsWalk()).toList();
+        List<List<Address>> extended = new ArrayList<>(beginnings);
+        for (int count = 1; count <= visitsBeforeEnd.size(); count++) {
+            for (List<Address> beginning : beginnings) {
+                extended.add(followedBy(beginning, visitsBeforeEnd.subList(0, count)));
+            }
+        }
+        return extended;
+    }
+
+    private static List<Address> followedBy(List<Address> beginning, List<VmaVisit> visits) {
         List<Address> walk = new ArrayList<>(beginning);
         visits.forEach(visit -> walk.addAll(visit.addresses()));
         return walk;

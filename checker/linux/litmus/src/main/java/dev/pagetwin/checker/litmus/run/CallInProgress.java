@@ -14,23 +14,22 @@ import dev.pagetwin.spec.op.tagstorage.Storage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A system call or memory access that is being executed on the model, one operation at a time.
  *
  * <p>The call's {@link Plan} lists the operations of the specification that Linux runs for it, and this class holds
- * what is left of that plan. The call advances by <em>moves</em>. A move either runs the next operation, or ends the
- * call. The user of this class asks for the {@link #possibleMoves}, and makes one of them with {@link #makeMove}, until
- * the call has ended. The operations run on a {@link LiveRun}, which compares the implementation with the
- * specification.
+ * what is left of that plan. A {@link PlanMove} is one way to go on: it either runs an operation, or has no operation
+ * and ends the call. The user of this class asks for the {@link #possibleMoves}, and makes one of them with {@link
+ * #makeMove}, until the call has ended. The operations run on a {@link LiveRun}, which compares the implementation with
+ * the specification.
  */
 public final class CallInProgress {
     /** Tells the plan which release and policy of Linux to follow. */
     private final KernelChoices kernelChoices;
 
-    private final List<Op> steps = new ArrayList<>();
+    private final List<Op> operations = new ArrayList<>();
     private Plan remainingPlan;
 
     public CallInProgress(Plan plan, KernelChoices kernelChoices) {
@@ -56,73 +55,79 @@ public final class CallInProgress {
 
     /** Makes one of the {@link #possibleMoves} in a run. */
     public void makeMove(PlanMove move, LiveRun run) {
-        Op op = advance(move);
+        advancePlan(move);
+        Op op = move.op();
         if (op == null) {
             // The call ends. On a large machine the run does not compare states after each operation, so do that now.
             run.checkStateIfSkipped();
-            return;
+        } else {
+            attemptMapWithoutTagStorage(op, run);
+            run.take(op);
         }
-        // Reserve and Evacuate handle a fault on a tagged page that has no memory for its tags yet. A real fault first
-        // tries to map the page, and only then finds that memory missing. The plan leaves out this attempt, since the
-        // specification rejects it. It is added here, to catch an implementation that wrongly accepts it.
-        if (op instanceof Storage.Reserve reserve) {
-            run.take(new Storage.Map(reserve.mm(), reserve.va()));
-        } else if (op instanceof Storage.Evacuate evacuate) {
-            run.take(new Storage.Map(evacuate.mm(), evacuate.va()));
-        }
-        run.take(op);
     }
 
-    /** Moves the plan past a move, and returns the move's operation, if any. Does not run that operation. */
-    private @Nullable Op advance(PlanMove move) {
+    /** Moves the plan past a move. Does not run the move's operation. */
+    private void advancePlan(PlanMove move) {
         remainingPlan = move.remainingPlan();
         Op op = move.op();
         if (op != null) {
-            steps.add(op);
+            operations.add(op);
         }
-        return op;
     }
 
     /**
-     * Runs the rest of the call without interruption.
+     * {@code Reserve} and {@code Evacuate} handle a fault on a tagged page that has no memory for its tags yet. A real
+     * fault first tries to map the page, and only then finds that memory missing. The plan leaves out this attempt,
+     * since the specification rejects it. We make it here, to catch an implementation that wrongly accepts it.
+     */
+    private static void attemptMapWithoutTagStorage(Op next, LiveRun run) {
+        if (next instanceof Storage.Reserve reserve) {
+            run.take(new Storage.Map(reserve.mm(), reserve.va()));
+        } else if (next instanceof Storage.Evacuate evacuate) {
+            run.take(new Storage.Map(evacuate.mm(), evacuate.va()));
+        }
+    }
+
+    /**
+     * Runs the rest of the call without interruption, and always takes the first possible move.
      *
-     * @return the last move, which either ends the call or needs a feature that the model lacks. Null if the call has
-     *     no possible move, or if the run is over
+     * @return the last move, which is not made: it either ends the call, or needs a feature that the model lacks. Null
+     *     if the call does not get that far, because it has no possible move or the run is over
      */
     public @Nullable PlanMove finishIn(LiveRun run) {
-        return finish(run.machine(), (move, before) -> {
+        do {
+            PlanMove move = firstPossibleMove(run.machine());
+            if (move == null || move.op() == null || move.isUnsupported()) {
+                return move;
+            }
             makeMove(move, run);
-            return run.isOver() ? null : run.machine();
-        });
+        } while (!run.isOver());
+        return null;
     }
 
     /** Like {@link #finishIn}, on the specification alone. */
     public @Nullable PlanMove finishFrom(Machine start) {
-        return finish(start, (move, before) -> {
-            Op op = advance(move);
-            return op == null ? before : op.apply(before).machine();
-        });
-    }
-
-    /**
-     * Makes the first possible move again and again, and returns the same as {@link #finishIn}.
-     *
-     * @param applyMove makes a move in a state, and returns the new state, or null to stop
-     */
-    private @Nullable PlanMove finish(Machine start, BiFunction<PlanMove, Machine, @Nullable Machine> applyMove) {
         Machine state = start;
-        while (state != null) {
-            PlanMove move = possibleMoves(state).stream().findFirst().orElse(null);
-            if (move == null || move.op() == null || move.isUnsupported()) {
+        while (true) {
+            PlanMove move = firstPossibleMove(state);
+            if (move == null) {
+                return null;
+            }
+            Op op = move.op();
+            if (op == null || move.isUnsupported()) {
                 return move;
             }
-            state = applyMove.apply(move, state);
+            advancePlan(move);
+            state = op.apply(state).machine();
         }
-        return null;
+    }
+
+    private @Nullable PlanMove firstPossibleMove(Machine m) {
+        return possibleMoves(m).stream().findFirst().orElse(null);
     }
 
     /** The operations of the plan that have run so far. */
     public List<Op> steps() {
-        return Collections.unmodifiableList(steps);
+        return Collections.unmodifiableList(operations);
     }
 }

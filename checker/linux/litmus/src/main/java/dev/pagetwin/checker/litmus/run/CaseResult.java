@@ -38,7 +38,7 @@ public record CaseResult(
         @Nullable String incomplete) {
     /** The releases of Linux that the runs imitate, such as {@code 6.12}. */
     public static final List<String> RELEASES =
-            CaseKernelChoices.RELEASES.stream().map(CaseKernelChoices::versionNumber).toList();
+            ReleaseChoice.RELEASES.stream().map(ReleaseChoice::versionNumber).toList();
 
     /**
      * A summary of the runs that have the same outcome.

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.swap.Readahead;
@@ -19,16 +20,13 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Executes a <em>case</em> once. A case is one concrete program of a litmus test: a short list of system calls and
- * memory accesses. The calls run on a design (the implementation under test), in lockstep with the specification.
- * {@link CaseRunRecorder} collects the <em>outcome</em>: the values that the calls show, such as results and tags.
+ * Executes one program of a litmus test once, and decides how its racing calls interleave. The program is a short list
+ * of system calls and memory accesses. {@link CaseRunRecorder} collects the values that they show, such as results and
+ * tags.
  *
- * <p>Each call advances by <em>moves</em>. A move either runs the call's next operation of the specification, or ends
- * the call ({@link CallInProgress}). Calls can race: one call then runs in a first thread, while the calls that follow
- * it run in a second thread.
- *
- * <p>Wherever several moves are possible, {@link Decisions} picks one. {@link CaseRunner} repeats the case until all of
- * these choices have been tried.
+ * <p>Each call advances by <em>moves</em>. A move either runs the call's next operation of the specification, or has no
+ * operation and ends the call. Wherever several moves are possible, {@link Decisions} picks one. {@link CaseRunner}
+ * repeats the program until all of these choices have been tried.
  */
 final class CaseRun {
     /** A thread that must still make the program's calls from {@code callIndex} up to, but not including, the end. */
@@ -36,9 +34,9 @@ final class CaseRun {
         int callIndex;
         final int endIndex;
 
-        /** The current call; null before its first operation. */
+        /** The call at {@code callIndex}, once it has run an operation. Null until then. */
         @Nullable
-        CallInProgress current;
+        CallInProgress startedCall;
 
         CallingThread(int firstIndex, int endIndex) {
             this.callIndex = firstIndex;
@@ -52,8 +50,8 @@ final class CaseRun {
 
     private final Litmus.Case testCase;
     private final List<Call> calls;
-    /** The design and the specification, which take each operation together. The run is over if the design fails. */
-    private final LiveRun run;
+    /** The implementation and the specification, which take each operation together and are compared. */
+    private final LiveRun models;
 
     private final Decisions decisions;
     /** Answers the calls' questions about Linux's release and policy. */
@@ -67,21 +65,21 @@ final class CaseRun {
     /** Whether swap readahead was ever one of several possible moves. See {@link #stopBranchingIfStateIsKnown}. */
     private boolean hadChoiceOfReadahead;
 
-    CaseRun(Litmus.Case testCase, LiveRun run, Decisions decisions, SetupEffects effects, DataValues data) {
+    CaseRun(Litmus.Case testCase, LiveRun models, Decisions decisions, SetupEffects effects, DataValues data) {
         this.testCase = testCase;
         this.calls = testCase.program().calls();
-        this.run = run;
+        this.models = models;
         this.decisions = decisions;
         this.kernelChoices = new CaseKernelChoices(decisions, testCase.program().setup(), limits);
         this.settings = new GuestSettings(testCase.program());
-        this.recorder = new CaseRunRecorder(testCase, run, effects, data, kernelChoices, settings, limits);
+        this.recorder = new CaseRunRecorder(testCase, models, effects, data, kernelChoices, settings, limits);
     }
 
-    /** Makes all calls, and returns the outcome. The outcome means nothing if the design has failed on the way. */
+    /** Makes all calls, and returns what they have shown. That means nothing if the implementation has failed. */
     RunOutcome makeCalls() throws UnsupportedByModel {
         int first = 0;
         while (first < calls.size()) {
-            // A call with race=N races with the next N calls.
+            // A call with race=N runs in one thread, while the next N calls run in a second thread.
             int end = Math.min(calls.size(), first + 1 + calls.get(first).get(Arg.RACE));
             interleave(new CallingThread(first, first + 1), new CallingThread(first + 1, end));
             first = end;
@@ -93,93 +91,95 @@ final class CaseRun {
     /** Runs two threads until both are done. Outside a race, the second thread has no calls. */
     private void interleave(CallingThread first, CallingThread second) throws UnsupportedByModel {
         CallingThread running = first;
-        boolean hasStarted = false;
-        while (!(first.isDone() && second.isDone()) && !run.isOver()) {
+        boolean isFirstMove = true;
+        while (!(first.isDone() && second.isDone()) && !models.isOver()) {
             CallingThread other = running == first ? second : first;
-            // The running thread's moves come first in this list, and then the other thread's.
-            List<PlanMove> moves = moves(running);
-            int ownMoveCount = moves.size();
-            // The other thread gets no turn in the middle of a call whose only move is not preemptible.
-            boolean mustContinue = ownMoveCount == 1 && running.current != null && !isPreemptible(moves.get(0));
-            if (!mustContinue) {
-                moves.addAll(moves(other));
-            }
-            if (moves.isEmpty()) {
+            List<PlanMove> ownMoves = possibleMoves(running);
+            List<PlanMove> otherMoves = mustKeepRunning(running, ownMoves) ? List.of() : possibleMoves(other);
+            if (ownMoves.isEmpty() && otherMoves.isEmpty()) {
                 CallingThread blocked = running.isDone() ? other : running;
                 throw new UnsupportedByModel("a way to go on with " + calls.get(blocked.callIndex));
             }
-            hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
-            // Decisions counts preemptions, so that runs with few of them come first. A switch is no preemption at the
-            // start, or if the running thread has no move.
-            boolean switchWouldPreempt = hasStarted && ownMoveCount > 0;
-            int chosen = switchWouldPreempt
-                    ? decisions.choose(moves.size(), /* firstPreempting= */ ownMoveCount)
-                    : decisions.chooseWithoutPreemption(moves.size());
-            if (chosen >= ownMoveCount) {
+            int chosen = chooseMove(ownMoves, otherMoves, isFirstMove);
+            if (chosen < ownMoves.size()) {
+                makeMove(running, ownMoves.get(chosen));
+            } else {
+                makeMove(other, otherMoves.get(chosen - ownMoves.size()));
                 running = other;
             }
-            hasStarted = true;
-            makeMove(running, moves.get(chosen));
+            isFirstMove = false;
         }
     }
 
-    /**
-     * Whether the other thread may run before this move, in the middle of a call. It may, with two exceptions:
-     *
-     * <ul>
-     *   <li>Before an mmap or mprotect operation. The call still holds {@code mmap_lock} there, from unmapping
-     *       the range or from changing the previous VMA.
-     *   <li>Before the move that ends a call, unless the call gets a signal. Without a signal, the moment at which the
-     *       call returns makes no difference.
-     * </ul>
-     */
-    private static boolean isPreemptible(PlanMove move) {
-        Op op = move.op();
-        // A move without an operation ends the call. Its remarks are the values that it reports.
-        if (op == null) {
-            return move.remarks().stream()
-                    .anyMatch(remark -> remark.kind() == Remark.Kind.SIGNAL
-                            && !remark.value().equals("none"));
+    private List<PlanMove> possibleMoves(CallingThread thread) {
+        if (thread.isDone()) {
+            return List.of();
         }
-        return !(op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect);
+        // A test marks one call with fail-nth=* to have its allocations fail. At most one fails in each run.
+        boolean isMarkedCall = thread.callIndex == testCase.sweptFailureCall();
+        kernelChoices.allowFailure(isMarkedCall && !recorder.hasInjectedFailure());
+        return callOf(thread).possibleMoves(models.machine());
     }
 
-    /** The moves that a thread can make now, in a new list. */
-    private List<PlanMove> moves(CallingThread thread) {
-        List<PlanMove> moves = new ArrayList<>();
-        if (!thread.isDone()) {
-            // A test marks one call with fail-nth=* to have its allocations fail. At most one fails in each run.
-            kernelChoices.allowFailure(
-                    thread.callIndex == testCase.sweptFailureCall() && !recorder.hasInjectedFailure());
-            moves.addAll(callOf(thread).possibleMoves(run.machine()));
-        }
-        return moves;
-    }
-
-    /** The thread's current call, or a new {@link CallInProgress} if that call has taken no operation yet. */
+    /** The call that the thread is in, or else a new {@link CallInProgress} for its next call. */
     private CallInProgress callOf(CallingThread thread) {
-        CallInProgress current = thread.current;
-        return current != null
-                ? current
+        CallInProgress started = thread.startedCall;
+        return started != null
+                ? started
                 : new CallInProgress(settings.plans().of(calls.get(thread.callIndex)), kernelChoices);
+    }
+
+    /** Whether the thread is in the middle of a call, at a point where the other thread gets no turn. */
+    private static boolean mustKeepRunning(CallingThread thread, List<PlanMove> moves) {
+        if (thread.startedCall == null || moves.size() != 1) {
+            return false;
+        }
+        PlanMove move = moves.get(0);
+        Op op = move.op();
+        if (op == null) {
+            // The call is about to return. The moment of that makes no difference, unless the call gets a signal.
+            return move.remarks().stream().noneMatch(CaseRun::reportsSignal);
+        }
+        // Before these, the call still holds mmap_lock, from unmapping the range or from changing the previous VMA.
+        return op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect;
+    }
+
+    private static boolean reportsSignal(Remark remark) {
+        return remark.kind() == Remark.Kind.SIGNAL && !remark.value().equals("none");
+    }
+
+    /** Returns the number of the move to make. The running thread's own moves are numbered first, from 0. */
+    private int chooseMove(List<PlanMove> ownMoves, List<PlanMove> otherMoves, boolean isFirstMove) {
+        List<PlanMove> moves = new ArrayList<>(ownMoves);
+        moves.addAll(otherMoves);
+        hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
+        // Decisions counts preemptions, so that runs with few of them come first. A switch to the other thread is no
+        // preemption at the start, or if the running thread cannot go on.
+        if (isFirstMove || ownMoves.isEmpty()) {
+            return decisions.chooseWithoutPreemption(moves.size());
+        }
+        return decisions.choose(moves.size(), /* firstPreempting= */ ownMoves.size());
     }
 
     private void makeMove(CallingThread thread, PlanMove move) throws UnsupportedByModel {
         recorder.noteRemarks(thread.callIndex, move);
-        if (thread.current == null) {
-            recorder.beginCall(thread.callIndex);
+        if (thread.startedCall == null) {
+            recorder.beforeCall(thread.callIndex);
         }
-        CallInProgress current = callOf(thread);
+        CallInProgress call = callOf(thread);
         Op op = move.op();
         if (op != null) {
-            recorder.takeOperation(thread.callIndex, current, move, op);
-            thread.current = current;
+            Machine before = models.machine();
+            recorder.beforeOperation(op);
+            call.makeMove(move, models);
+            recorder.afterOperation(thread.callIndex, op, before);
+            thread.startedCall = call;
         } else {
             // A move without an operation ends the call.
-            current.makeMove(move, run);
-            recorder.endCall(thread.callIndex);
+            call.makeMove(move, models);
+            recorder.afterCall(thread.callIndex);
             thread.callIndex++;
-            thread.current = null;
+            thread.startedCall = null;
         }
     }
 
@@ -189,10 +189,10 @@ final class CaseRun {
      * back in memory. Without this check, the number of runs would be the product of the choices of all swap-ins.
      */
     private void stopBranchingIfStateIsKnown(int nextCall) {
-        if (hadChoiceOfReadahead && !run.isOver()) {
+        if (hadChoiceOfReadahead && !models.isOver()) {
             List<Object> state = List.of(
                     nextCall,
-                    run.machine(),
+                    models.machine(),
                     recorder.outcome(),
                     release(),
                     recorder.hasInjectedFailure(),

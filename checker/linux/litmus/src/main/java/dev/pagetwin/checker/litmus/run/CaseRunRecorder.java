@@ -11,35 +11,36 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /**
- * Executes the calls of a litmus test (a short program of system calls) for one {@link CaseRun}, and records what they
- * show. The result is the run's <em>outcome</em>: named values, called <em>facts</em>, such as the result of each call.
- * {@code CaseRun} hands over one <em>move</em> at a time. A move either runs one operation of the specification, or
- * ends a call.
+ * Watches one run of a litmus test (a short program of system calls), and records what its calls show. These named
+ * values, such as the result of a call or a tag that it reads, are called <em>facts</em>.
  *
- * <p>Linux has state that the model lacks. Small trackers, such as {@link VmaOrigins}, follow each operation to notice
- * where that state could matter. The run has then met a <em>limit</em> of the model, and the affected facts are
- * reported as unknown.
+ * <p>{@link CaseRun} executes the calls. Each call consists of several operations of the specification, and {@code
+ * CaseRun} notifies this class before and after each call and each operation.
  */
 final class CaseRunRecorder {
     private final Litmus.Case testCase;
     private final List<Call> calls;
 
     /** The implementation and the specification, which take each operation together. */
-    private final LiveRun run;
+    private final LiveRun models;
 
     /** Notes which settings of the test have had an effect. Shared by all runs of the same program. */
     private final SetupEffects effects;
 
     private final CaseKernelChoices kernelChoices;
     private final GuestSettings settings;
+
+    /** The known differences between the model and Linux that have come up. They make some facts unknown. */
     private final ReachedLimits limits;
+
+    /** Notices such differences, and adds them to {@link #limits}. */
+    private final LimitDetector limitDetector;
 
     /** What each call has shown so far, by its index. */
     private final List<CallFacts> factsByCall = new ArrayList<>();
@@ -47,17 +48,11 @@ final class CaseRunRecorder {
     /** Tracks the PTEs that only the hardware has made dirty. */
     private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
 
-    /** Tracks the adjacent VMAs that Linux may not have merged. */
-    private final VmaOrigins vmaOrigins = new VmaOrigins();
-
-    /** Tracks the size of the folio for which each swap slot was allocated. */
-    private final SlotOrigins slotOrigins = new SlotOrigins();
-
     private boolean hasInjectedFailure;
 
     CaseRunRecorder(
             Litmus.Case testCase,
-            LiveRun run,
+            LiveRun models,
             SetupEffects effects,
             DataValues data,
             CaseKernelChoices kernelChoices,
@@ -65,11 +60,12 @@ final class CaseRunRecorder {
             ReachedLimits limits) {
         this.testCase = testCase;
         this.calls = testCase.program().calls();
-        this.run = run;
+        this.models = models;
         this.effects = effects;
         this.kernelChoices = kernelChoices;
         this.settings = settings;
         this.limits = limits;
+        this.limitDetector = new LimitDetector(settings, limits);
         for (int call = 0; call < calls.size(); call++) {
             Set<String> askedFacts = testCase.facts().shownBy(call, calls.get(call));
             factsByCall.add(
@@ -77,17 +73,21 @@ final class CaseRunRecorder {
         }
     }
 
-    /** Records the <em>remarks</em> of a move: the values and events that it reports, such as the call's result. */
+    void beforeCall(int callIndex) {
+        countersOf(callIndex).begin(models.machine());
+    }
+
+    /** Records the values and events that a call reports as it goes on, such as its result or a page fault. */
     void noteRemarks(int callIndex, PlanMove move) throws UnsupportedByModel {
         for (Remark remark : move.remarks()) {
-            noteRemark(remark);
+            noteEffectOnWholeRun(remark);
             factsByCall.get(callIndex).add(remark);
         }
     }
 
-    /** Acts on a remark about the whole run: the model lacks a feature, an allocation was made to fail, or a limit. */
-    private void noteRemark(Remark remark) throws UnsupportedByModel {
+    private void noteEffectOnWholeRun(Remark remark) throws UnsupportedByModel {
         if (remark.kind() == Remark.Kind.LACKS) {
+            // The model lacks a feature that the call needs.
             throw new UnsupportedByModel(remark.value());
         }
         if (remark.kind() == Remark.Kind.INJECTED && !hasInjectedFailure) {
@@ -100,68 +100,49 @@ final class CaseRunRecorder {
         }
     }
 
-    /** Notes the state before the first move of a call. */
-    void beginCall(int callIndex) {
-        factsByCall.get(callIndex).counters().begin(run.machine());
+    /** Throws if a kernel setting that the model lacks, such as {@code MADV_HUGEPAGE}, matters for the operation. */
+    void beforeOperation(Op op) throws UnsupportedByModel {
+        settings.requireSettingsIrrelevant(op, models.machine());
+        limitDetector.beforeOperation(op, models.machine());
     }
 
-    /** Runs {@code op}, which is the operation of {@code move}, and tells the trackers about it. */
-    void takeOperation(int callIndex, CallInProgress current, PlanMove move, Op op) throws UnsupportedByModel {
-        Machine before = run.machine();
-        // Throws if a kernel setting that the model lacks, such as MADV_HUGEPAGE, would matter for this operation.
-        settings.requireSettingsIrrelevant(op, before);
-        // Linux may read pages of different folios back as one large folio, depending on their swap slots.
-        if (op instanceof SwapIn.Lookup fault
-                && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
-            limits.add(PlanLimit.ORDER_OF_SLOTS);
-        }
-        current.makeMove(move, run);
-        kernelChoices.afterStep(run.machine());
-        dirtyBits.afterStep(op, before, run.machine());
-        boolean hasSucceeded = run.twin().result().equals(Result.OK);
+    void afterOperation(int callIndex, Op op, Machine before) throws UnsupportedByModel {
+        Machine after = models.machine();
+        kernelChoices.afterStep(after);
+        dirtyBits.afterStep(op, before, after);
+        boolean hasSucceeded = models.twin().result().equals(Result.OK);
         if (hasSucceeded) {
-            factsByCall.get(callIndex).counters().count(op, before, run.machine());
-            vmaOrigins.afterStep(op, before);
-            slotOrigins.afterStep(op, before);
+            countersOf(callIndex).count(op, before, after);
+            limitDetector.afterSuccessfulOperation(op, before);
         }
     }
 
-    /** Checks the state after a call for limits, and completes the call's facts. */
-    void endCall(int callIndex) {
+    /** Completes the facts of a call that has returned. */
+    void afterCall(int callIndex) {
         Call call = calls.get(callIndex);
-        CallFacts callFacts = factsByCall.get(callIndex);
-        // Linux may have a VMA boundary inside a large folio where the model has none.
-        boolean allowsLargeFolios = run.machine().bounds().order() > 0;
-        if (allowsLargeFolios && vmaOrigins.hasBoundaryInFolio(run.machine())) {
-            limits.add(PlanLimit.UNMERGED_VMAS);
-        }
-        // Linux frees slots more eagerly once swap is half full, and the model does not follow that.
-        if (settings.isSwapHalfFull(run.machine())) {
-            limits.add(PlanLimit.HALF_FULL_SWAP);
-        }
-        if (call.type() == CallType.FREE) {
-            limits.afterMadvFree();
-        }
+        Machine m = models.machine();
+        limitDetector.afterCall(call, m);
         // The call "observe" reports the state of its pages, such as their PTE bits and flags.
-        if (call.type() == CallType.OBSERVE && !run.isOver()) {
-            callFacts.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, kernelChoices));
+        if (call.type() == CallType.OBSERVE && !models.isOver()) {
+            factsByCall.get(callIndex).observe(new PageFacts(models, MmId.of(call.mm()), dirtyBits, kernelChoices));
         }
-        callFacts.counters().end(run.machine());
-        kernelChoices.afterCall(/* vmasMatchLinux= */ !vmaOrigins.hasHiddenBoundary(run.machine()));
+        CallCounters counters = countersOf(callIndex);
+        counters.end(m);
+        kernelChoices.afterCall(limitDetector.vmasMatchLinux(m));
         settings.update(call);
-        effects.add(callFacts.counters(), run.machine());
+        effects.add(counters, m);
     }
 
-    /** The outcome so far: the facts that the calls have shown, and the counters that the test asks for. */
+    /** The facts that the calls have shown so far, and the counters that the test asks for, such as {@code faults}. */
     RunOutcome outcome() {
         RunOutcome shown =
                 new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
-        // For each counter that the test names, such as "faults", the lambda fetches the value from the counter's call.
         return testCase.facts()
-                .outcomeOf(
-                        shown,
-                        (measure, fact) ->
-                                factsByCall.get(fact.call()).counters().valueOf(fact.name()));
+                .outcomeOf(shown, (unused, counter) -> countersOf(counter.call()).valueOf(counter.name()));
+    }
+
+    private CallCounters countersOf(int callIndex) {
+        return factsByCall.get(callIndex).counters();
     }
 
     /** Whether an allocation has been made to fail in this run. */

@@ -6,18 +6,10 @@ import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.NotApplicable;
-import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Op;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Runs a <em>case</em> on the model in every possible way. A case is one concrete program of a litmus test: a short
@@ -46,41 +38,6 @@ public final class CaseRunner {
 
     /** The part of a step's cost that does not depend on the size of the machine. */
     private static final int FIXED_WORK_PER_STEP = 100;
-
-    /**
-     * The size of the largest machine whose whole state is compared with the specification after every step. A larger
-     * machine, as for a THP, is compared only after each call.
-     */
-    private static final int MAX_SIZE_COMPARED_EACH_STEP = 1000;
-
-    /** The most steps in one run. A case with a longer run is not supported. */
-    private static final int MAX_STEPS = 200_000;
-
-    /** What the runs of one case have found so far. */
-    private static final class Findings {
-        final Map<RunOutcome, CaseResult.Runs> outcomes = new LinkedHashMap<>();
-
-        /** The first run with each kind of divergence, by a short description of that kind. */
-        final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
-
-        /** The known differences from Linux that were met, each with the names of the values that it made unknown. */
-        final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
-
-        int failedRuns;
-
-        void addFailure(CaseResult.FailedRun run) {
-            failedRuns++;
-            failures.putIfAbsent(run.divergence().brief(), run);
-        }
-
-        void addOutcome(RunOutcome outcome, SizedRun steps, CaseRun run) {
-            outcomes.merge(outcome, new CaseResult.Runs(/* count= */ 1, steps, run.release()), CaseResult.Runs::plus);
-            for (Map.Entry<ModelLimit, Set<String>> unknownFacts : run.limits().entrySet()) {
-                limits.computeIfAbsent(unknownFacts.getKey(), absent -> new LinkedHashSet<>())
-                        .addAll(unknownFacts.getValue());
-            }
-        }
-    }
 
     private final Design design;
 
@@ -140,71 +97,23 @@ public final class CaseRunner {
         throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
     }
 
-    /**
-     * Makes runs until all ways through the case have been tried, or the budget is used up. {@link Decisions} remembers
-     * the choices of earlier runs, and steers each new run along a way that has not been tried.
-     */
+    /** Makes runs until all ways through the case have been tried, or the budget is used up. */
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds)
             throws UnsupportedByModel, NotApplicable {
-        Findings findings = new Findings();
-        Decisions decisions = new Decisions();
-        SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
-        DataValues data = new DataValues(testCase.program());
+        CaseExploration exploration = new CaseExploration(test, testCase, bounds, design, compare);
         long work = 0;
-        for (int started = 0; (started < MIN_RUNS || work < workBudget) && decisions.startNextRun(); started++) {
-            LiveRun run = boot(bounds);
-            CaseRun caseRun = new CaseRun(testCase, run, decisions, effects, data);
-            RunOutcome outcome;
-            List<Op> stepsOfCalls;
+        for (int runs = 0; (runs < MIN_RUNS || work < workBudget) && exploration.hasNextRun(); runs++) {
             try {
-                outcome = caseRun.makeCalls();
-                stepsOfCalls = List.copyOf(run.ops());
-                cleanUp(run);
-            } catch (UnsupportedByModel lack) {
-                if (findings.failures.isEmpty()) {
-                    throw lack;
+                int steps = exploration.makeNextRun();
+                work += (1L + steps) * (FIXED_WORK_PER_STEP + ModelSize.stateEntries(bounds));
+            } catch (UnsupportedByModel unsupported) {
+                if (!exploration.hasFailures()) {
+                    throw unsupported;
                 }
                 // Throwing would report the case as skipped, and hide the failures of earlier runs. Just stop.
                 break;
             }
-            Divergence divergence = run.divergence();
-            if (divergence != null) {
-                findings.addFailure(new CaseResult.FailedRun(bounds, run.ops(), divergence));
-            } else {
-                findings.addOutcome(outcome, new SizedRun(bounds, stepsOfCalls), caseRun);
-            }
-            work += (1L + run.ops().size()) * (FIXED_WORK_PER_STEP + ModelSize.stateEntries(bounds));
         }
-        // The notes name the test's settings that have had no effect in any run.
-        List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.sweptFailureCall());
-        return new CaseResult(
-                /* skipReason= */ null,
-                findings.outcomes,
-                findings.limits,
-                List.copyOf(findings.failures.values()),
-                findings.failedRuns,
-                effects.injectedRuns(),
-                notes,
-                decisions.leftOut());
-    }
-
-    private LiveRun boot(Bounds bounds) throws NotApplicable {
-        LiveRun run = LiveRun.boot(bounds, design, compare)
-                .skippingInvariantsWhileEqual()
-                .limitedTo(MAX_STEPS);
-        // On a large machine, compare only every MAX_STEPS steps. No run is longer than that, so this turns the
-        // comparison after each step off.
-        return ModelSize.stateEntries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? run.compareEvery(MAX_STEPS) : run;
-    }
-
-    /**
-     * Reads all pages back and frees everything, which reveals lost tags and leaks in the design. Throws if the run was
-     * cut off at {@link #MAX_STEPS}.
-     */
-    private static void cleanUp(LiveRun run) throws UnsupportedByModel {
-        Cleanup.end(run);
-        if (run.isOver() && !run.hasFailed()) {
-            throw new UnsupportedByModel("runs of more than " + MAX_STEPS + " steps");
-        }
+        return exploration.result();
     }
 }

@@ -31,7 +31,7 @@ final class DataValues {
     }
 
     /** Every byte that the program writes. */
-    private final Set<Integer> bytes = new HashSet<>();
+    private final Set<Integer> allBytes = new HashSet<>();
 
     /** For each address, the bytes that are written to it or that mremap moves to it. */
     private final Map<Integer, Set<Integer>> bytesByAddress = new HashMap<>();
@@ -45,88 +45,105 @@ final class DataValues {
     /** Whether the program may map its file. Data can then reach any address through the file. */
     private final boolean usesFile;
 
-    DataValues(Program program) throws UnsupportedByModel {
-        variesByGranule = program.calls().stream()
-                .anyMatch(call ->
-                        call.type().takes(Arg.DATA) && call.is(Arg.VARY, "by-granule") && call.has(Arg.GRANULES));
+    private DataValues(Program program) {
+        variesByGranule = program.calls().stream().anyMatch(DataValues::writesDifferentBytesToGranules);
         usesFile = program.uses(Arg.MAP);
-        // In a race, a store that is listed after an mremap may run before it. The mremap then moves the stored bytes
-        // too. A second pass over the calls accounts for that.
-        int passes = program.uses(Arg.RACE) ? 2 : 1;
-        for (int pass = 0; pass < passes; pass++) {
-            for (Call call : program.calls()) {
-                if (call.type().takes(Arg.DATA)) {
-                    addWrite(call, bytes, bytesByAddress, granuleRanges);
-                }
-                if (call.type() == CallType.MREMAP) {
-                    addMove(call, bytesByAddress);
-                }
-            }
-        }
-        boolean granulesMayDiffer = variesByGranule || granuleRanges.size() > 1;
-        requireOneValuePerPageSuffices(program, bytes, granulesMayDiffer);
     }
 
-    private static void addWrite(
-            Call write, Set<Integer> bytes, Map<Integer, Set<Integer>> byAddress, Set<GranuleRange> granuleRanges) {
-        int firstGranule = write.get(Arg.GRANULE);
-        for (int i = 0; i < write.len(); i++) {
-            int written = write.valueWritten(i, firstGranule);
-            bytes.add(written);
-            bytesAt(byAddress, write.va() + i).add(written);
-            granuleRanges.add(new GranuleRange(firstGranule, firstGranule + write.get(Arg.GRANULES)));
+    /** Collects the writes of a program. Throws, and so skips the test, if one value for each page is too coarse. */
+    static DataValues of(Program program) throws UnsupportedByModel {
+        DataValues data = new DataValues(program);
+        data.addCalls(program);
+        if (program.uses(Arg.RACE)) {
+            // In a race, a store that is listed after an mremap may run before it. The mremap then moves the stored
+            // bytes too. A second pass over the calls accounts for that.
+            data.addCalls(program);
         }
-    }
-
-    private static void addMove(Call mremap, Map<Integer, Set<Integer>> byAddress) {
-        for (int i = 0; i < mremap.len(); i++) {
-            bytesAt(byAddress, mremap.get(Arg.TO) + i).addAll(bytesAt(byAddress, mremap.va() + i));
-        }
-    }
-
-    /**
-     * Throws, and so skips the test, if one value for each page is too coarse. The kernel looks at data to find
-     * zero-filled pages, and to find equal pages for KSM. With its single value, the model could decide differently.
-     *
-     * @param granulesMayDiffer whether the written granules of a page may hold different bytes
-     */
-    private static void requireOneValuePerPageSuffices(Program program, Set<Integer> bytes, boolean granulesMayDiffer)
-            throws UnsupportedByModel {
-        boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
-        if (granulesMayDiffer && (usesKsm || bytes.contains(0))) {
-            throw new UnsupportedByModel("different data in the granules of a page");
-        }
-        // Two different bytes with the same model value would make KSM merge pages that differ.
-        if (usesKsm && bytes.stream().map(CallPlans::dataValue).distinct().count() < bytes.size()) {
-            throw new UnsupportedByModel("ksm with data above " + (CallPlans.DATA_VALUES - 1));
-        }
-    }
-
-    private static Set<Integer> bytesAt(Map<Integer, Set<Integer>> byAddress, int va) {
-        return byAddress.computeIfAbsent(va, absent -> new HashSet<>());
+        data.requireOneValuePerPageSuffices(program);
+        return data;
     }
 
     /**
      * Returns the byte that a test reads from a granule, or {@link RunOutcome#UNKNOWN}.
      *
-     * @param value the model's value of the page, or {@link RunOutcome#NOTHING} if the read has faulted
+     * @param modelValue the model's value of the page, or {@link RunOutcome#NOTHING} if the read has faulted
      */
-    String byteRead(String value, int va, int granule) {
-        if (value.equals(RunOutcome.NOTHING)) {
-            return value;
+    String byteRead(String modelValue, int va, int granule) {
+        if (modelValue.equals(RunOutcome.NOTHING)) {
+            return modelValue;
         }
         // Only the byte 0 has the model value 0. A granule that no call writes is 0 too.
-        if (value.equals("0") || granuleRanges.stream().noneMatch(range -> range.contains(granule))) {
+        if (modelValue.equals("0") || granuleRanges.stream().noneMatch(range -> range.contains(granule))) {
             return "0";
         }
-        Set<Integer> reachable = usesFile ? bytes : bytesAt(bytesByAddress, va);
-        List<Integer> candidates = reachable.stream()
-                .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
+        if (granulesMayDiffer()) {
+            // The page's value may come from a write to another granule.
+            return RunOutcome.UNKNOWN;
+        }
+        Set<Integer> bytesThatCanBeHere = usesFile ? allBytes : bytesAt(va);
+        List<Integer> candidates = bytesThatCanBeHere.stream()
+                .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(modelValue))
                 .toList();
-        // If the writes cover different granules, the page's value may come from a write that missed this granule.
-        boolean allWritesCoverSameGranules = granuleRanges.size() == 1 && !variesByGranule;
-        return candidates.size() == 1 && allWritesCoverSameGranules
-                ? candidates.get(0).toString()
-                : RunOutcome.UNKNOWN;
+        return candidates.size() == 1 ? candidates.get(0).toString() : RunOutcome.UNKNOWN;
+    }
+
+    /** Whether the written granules of a page may hold different bytes. */
+    private boolean granulesMayDiffer() {
+        return variesByGranule || granuleRanges.size() > 1;
+    }
+
+    private static boolean writesDifferentBytesToGranules(Call call) {
+        return writesData(call) && call.is(Arg.VARY, "by-granule") && call.get(Arg.GRANULES) != 1;
+    }
+
+    private static boolean writesData(Call call) {
+        return call.type().takes(Arg.DATA);
+    }
+
+    private void addCalls(Program program) {
+        for (Call call : program.calls()) {
+            if (writesData(call)) {
+                addWrite(call);
+            }
+            if (call.type() == CallType.MREMAP) {
+                addMremap(call);
+            }
+        }
+    }
+
+    private void addWrite(Call write) {
+        int firstGranule = write.get(Arg.GRANULE);
+        for (int page = 0; page < write.len(); page++) {
+            int written = write.valueWritten(page, firstGranule);
+            allBytes.add(written);
+            bytesAt(write.va() + page).add(written);
+            granuleRanges.add(new GranuleRange(firstGranule, firstGranule + write.get(Arg.GRANULES)));
+        }
+    }
+
+    private void addMremap(Call mremap) {
+        for (int page = 0; page < mremap.len(); page++) {
+            bytesAt(mremap.get(Arg.TO) + page).addAll(bytesAt(mremap.va() + page));
+        }
+    }
+
+    /** The set of an address in {@link #bytesByAddress}, which is created on first use. */
+    private Set<Integer> bytesAt(int va) {
+        return bytesByAddress.computeIfAbsent(va, absent -> new HashSet<>());
+    }
+
+    /**
+     * The kernel looks at data to find zero-filled pages, and to find equal pages for KSM. This method throws if the
+     * model, with its single value for a page, could decide differently.
+     */
+    private void requireOneValuePerPageSuffices(Program program) throws UnsupportedByModel {
+        boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
+        if (granulesMayDiffer() && (usesKsm || allBytes.contains(0))) {
+            throw new UnsupportedByModel("different data in the granules of a page");
+        }
+        // Two different bytes with the same model value would make KSM merge pages that differ.
+        if (usesKsm && allBytes.stream().map(CallPlans::dataValue).distinct().count() < allBytes.size()) {
+            throw new UnsupportedByModel("ksm with data above " + (CallPlans.DATA_VALUES - 1));
+        }
     }
 }

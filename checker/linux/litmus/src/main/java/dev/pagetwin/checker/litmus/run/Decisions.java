@@ -60,11 +60,13 @@ final class Decisions {
         pending.add(ROOT);
     }
 
-    /** Begins the next queued run. Returns false if every run has been made. */
-    boolean startNextRun() {
-        if (pending.isEmpty()) {
-            return false;
-        }
+    /** Whether a run is still to be made. */
+    boolean hasNextRun() {
+        return !pending.isEmpty();
+    }
+
+    /** Begins the next queued run. There must be one. */
+    void startNextRun() {
         current = pending.remove();
         nextDecision = 0;
         queuesAlternatives = true;
@@ -72,7 +74,6 @@ final class Decisions {
         for (Branch branch = current; branch != null; branch = branch.parent()) {
             replayedOptions.put(branch.decision(), branch.option());
         }
-        return true;
     }
 
     /**

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -20,11 +19,6 @@ import dev.pagetwin.spec.op.large.Pmd;
 import dev.pagetwin.spec.op.shmem.Pageout;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.swap.Reclaim;
-import dev.pagetwin.spec.state.Call.SwappingIn;
-import dev.pagetwin.spec.state.Va;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -53,19 +47,8 @@ final class GuestSettings {
 
     /** Whether large folios are enabled for shmem. */
     private boolean hasLargeShmemFolios;
-    /** Whether the test has used {@code MADV_NOHUGEPAGE} so far. */
-    private boolean usedNoHugePageAdvice;
-    /** Whether the test has used {@code MADV_HUGEPAGE} so far. */
-    private boolean usedHugePageAdvice;
 
-    /**
-     * The addresses at which a range of {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} begins or ends. Linux may have
-     * split a VMA there, while the model has not.
-     */
-    private final Set<Integer> adviceBoundaries = new HashSet<>();
-
-    /** Whether an mremap may have moved one of those ranges, so that {@link #adviceBoundaries} is out of date. */
-    private boolean hasMovedAdvice;
+    private final VmaAdvice advice = new VmaAdvice();
 
     GuestSettings(Program program) {
         setup = program.setup();
@@ -97,13 +80,7 @@ final class GuestSettings {
             }
             // In a test, swapoff ends by turning on the device that its argument names.
             case SWAPOFF -> swapDevice = call.get(Arg.SWAP);
-            case NOHUGEPAGE -> usedNoHugePageAdvice = true;
-            case HUGEPAGE, KSM -> {
-                adviceBoundaries.addAll(List.of(call.va(), call.range().end()));
-                usedHugePageAdvice |= call.type() == CallType.HUGEPAGE;
-            }
-            case MREMAP -> hasMovedAdvice |= !adviceBoundaries.isEmpty();
-            default -> {}
+            default -> advice.update(call);
         }
     }
 
@@ -112,53 +89,33 @@ final class GuestSettings {
         if (hasLargeShmemFolios && op instanceof Shmem.Add) {
             throw new UnsupportedByModel("large shmem folios");
         }
-        if (swapDevice != setup.get(Arg.SWAP) && (op instanceof Reclaim.AddToSwap || op instanceof Pageout.Writepage)) {
+        boolean swapsOut = op instanceof Reclaim.AddToSwap || op instanceof Pageout.Writepage;
+        if (swapsOut && swapDevice != setup.get(Arg.SWAP)) {
             throw new UnsupportedByModel(
                     "a change of the swap device; write swapoff swap=" + setup.valueText(Arg.SWAP));
         }
-        boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
-        boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);
-        if (fillsHole && usedHugePageAdvice && hasRoomForThp && !plans.sizes().hasPmdSize()) {
+        boolean fillsEmptyPte = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
+        if (fillsEmptyPte && mayOnlyLinuxAllocateThp(m)) {
             throw new UnsupportedByModel("THPs by madvise.hugepage; write setup order=pmd");
         }
-        boolean allocatesLargeFolio = op instanceof Large.Fault
-                || op instanceof Pmd.Fault
-                || op instanceof LargeSwapIn.Read
-                || op instanceof Collapse;
-        if (allocatesLargeFolio) {
-            if (usedNoHugePageAdvice) {
-                throw new UnsupportedByModel("faults and collapses after madvise.nohugepage");
-            }
-            if (hasMovedAdvice || spansAdviceBoundary(op, m)) {
-                throw new UnsupportedByModel("large folios across the end of a range of madvise.hugepage or ksm");
-            }
+        if (allocatesLargeFolio(op)) {
+            advice.requireNoObstacleToLargeFolio(op, m);
             if (m.bounds().slots() == 1) {
                 throw new UnsupportedByModel("large folios with setup swap=one-slot");
             }
         }
     }
 
-    /**
-     * Whether the large folio that an operation allocates would lie across one of the {@link #adviceBoundaries}.
-     *
-     * @param op a {@code Large.Fault}, {@code LargeSwapIn.Read}, {@code Pmd.Fault} or {@code Collapse}
-     */
-    private boolean spansAdviceBoundary(Op op, Machine m) {
-        int pages = 1 << m.bounds().order(); // the largest folio size, unless the operation names an order
-        Va va;
-        if (op instanceof Large.Fault fault) {
-            va = fault.va();
-            pages = 1 << fault.order();
-        } else if (op instanceof LargeSwapIn.Read read) {
-            // The address of the swap fault in progress.
-            va = m.call(read.mm(), SwappingIn.class).va();
-            pages = 1 << read.order();
-        } else if (op instanceof Pmd.Fault fault) {
-            va = fault.va();
-        } else {
-            va = ((Collapse) op).va();
-        }
-        int first = va.index() / pages * pages; // rounded down to the folio's start
-        return IntStream.range(first + 1, first + pages).anyMatch(adviceBoundaries::contains);
+    /** Whether {@code MADV_HUGEPAGE} may get a fault a THP in Linux, while the model has THPs turned off. */
+    private boolean mayOnlyLinuxAllocateThp(Machine m) {
+        boolean hasRoomForThp = m.bounds().vas() >= (1 << Bounds.MAX_ORDER);
+        return advice.hasAskedForHugePages() && hasRoomForThp && !plans.sizes().hasPmdSize();
+    }
+
+    private static boolean allocatesLargeFolio(Op op) {
+        return op instanceof Large.Fault
+                || op instanceof Pmd.Fault
+                || op instanceof LargeSwapIn.Read
+                || op instanceof Collapse;
     }
 }

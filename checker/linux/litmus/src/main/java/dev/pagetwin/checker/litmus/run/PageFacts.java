@@ -29,9 +29,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * young} for a present PTE, since the model's fork and swapoff do not age PTEs.
  */
 final class PageFacts {
+    private static final int VALID_BIT = 0;
+
     /** The bit number of each fact in a present PTE, which the implementation encodes as arm64 does. */
-    private static final Map<String, Integer> PTE_BITS =
-            Map.of("valid", 0, "user", 6, "read-only", 7, "write", 51, "cont", 52, "sw-dirty", 55, "special", 56);
+    private static final Map<String, Integer> PTE_BITS = Map.of(
+            "valid", VALID_BIT, "user", 6, "read-only", 7, "write", 51, "cont", 52, "sw-dirty", 55, "special", 56);
 
     /** The model lacks every call and setting that would make one of these facts true. */
     private static final List<String> ALWAYS_FALSE = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
@@ -50,6 +52,9 @@ final class PageFacts {
             "mte-tagged",
             "mlocked",
             "unevictable");
+
+    /** Where the contents of an address are: in a physical page, in a swap slot, in both, or nowhere yet. */
+    private record Location(@Nullable Pfn page, @Nullable SlotId slot) {}
 
     private final Machine m;
     private final MmId mm;
@@ -77,30 +82,48 @@ final class PageFacts {
         Map<String, String> facts = new HashMap<>();
         ALWAYS_FALSE.forEach(name -> facts.put(name, RunOutcome.NO));
         Pte pte = m.mm(mm).ptes().get(va);
-        Offset offset = m.offset(mm, va); // the offset in the shmem file; null for private memory
-        Pfn page = m.mm(mm).page(va);
-        SlotId slot = pte instanceof Pte.Swap entry ? entry.slot() : null;
-        // Find the page and the swap slot behind the address. For shmem without a PTE, ask the page cache.
-        if (pte == null && offset != null) {
-            page = m.file().resident(offset);
-            slot = m.file().swapped(offset);
-        }
-        // A page in swap may also be in the swap cache, and a resident page may also have a slot.
-        if (slot != null) {
-            page = m.cachedAt(slot);
-        } else if (page != null) {
-            slot = m.slotOf(page);
-        }
         addPte(facts, va, pte);
-        if (page == null) {
-            addNoPhysicalPage(facts, /* zeroPage= */ pte instanceof Pte.Zero);
+        Location location = locate(va, pte);
+        Pfn page = location.page();
+        if (page != null) {
+            addPhysicalPage(facts, page, /* isPrivate= */ !isShmem(va));
+        } else if (pte instanceof Pte.Zero) {
+            addZeroPage(facts);
         } else {
-            addPhysicalPage(facts, page, /* isPrivate= */ offset == null);
+            addNoPhysicalPage(facts);
         }
+        SlotId slot = location.slot();
         boolean hasSavedTags = slot != null && m.tagStore().saved().has(slot);
         facts.put(RunOutcome.SAVED_TAGS, yesOrNo(hasSavedTags));
         facts.put(RunOutcome.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
+    }
+
+    private Location locate(Va va, @Nullable Pte pte) {
+        if (pte instanceof Pte.Swap entry) {
+            return locateBySlot(entry.slot());
+        }
+        Offset shmemOffset = m.offset(mm, va);
+        if (pte == null && shmemOffset != null) {
+            // Shmem without a PTE: ask the page cache.
+            SlotId slot = m.file().swapped(shmemOffset);
+            return slot != null ? locateBySlot(slot) : locateByPage(m.file().resident(shmemOffset));
+        }
+        return locateByPage(m.mm(mm).page(va));
+    }
+
+    /** A page in swap may also be in the swap cache. */
+    private Location locateBySlot(SlotId slot) {
+        return new Location(m.cachedAt(slot), slot);
+    }
+
+    /** A resident page may also have a slot. */
+    private Location locateByPage(@Nullable Pfn page) {
+        return new Location(page, page == null ? null : m.slotOf(page));
+    }
+
+    private boolean isShmem(Va va) {
+        return m.offset(mm, va) != null;
     }
 
     /** Whether the page has a swap slot and no present PTE. */
@@ -113,12 +136,12 @@ final class PageFacts {
         boolean present = pte instanceof Pte.Mapped;
         long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
         PTE_BITS.forEach((name, bit) -> facts.put(name, yesOrNo(hasBit(encoded, bit))));
-        boolean isValid = hasBit(encoded, /* bit= */ 0);
+        boolean isValid = hasBit(encoded, VALID_BIT);
         facts.put("non-present", yesOrNo(pte != null && !isValid));
         facts.put("block", yesOrNo(present && m.mm(mm).pmdMapped(va))); // arm64 calls a PMD mapping a block
         facts.put("present", yesOrNo(present));
         facts.put("swapped", yesOrNo(pte != null && !present));
-        facts.put("file", yesOrNo(pte != null && m.offset(mm, va) != null));
+        facts.put("file", yesOrNo(pte != null && isShmem(va)));
         facts.put("exclusive", yesOrNo(pte instanceof Pte.Present entry && pagemapExclusiveBit(va, entry.page())));
         facts.put("zero", yesOrNo(pte instanceof Pte.Zero));
         // Without a present PTE, "young" is false. With one, it is left out as unknown.
@@ -133,22 +156,32 @@ final class PageFacts {
     /** The exclusive bit of pagemap. Linux 7.3 gives every page of a PMD mapping the bit of the first page. */
     private boolean pagemapExclusiveBit(Va va, Pfn page) {
         boolean pageIsExclusive = m.mappings(page) == 1;
-        boolean headIsExclusive = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : pageIsExclusive;
+        if (!m.mm(mm).pmdMapped(va)) {
+            return pageIsExclusive;
+        }
+        boolean headIsExclusive = m.mappings(m.head(page)) == 1;
         // followsLinux73() makes the test run once for each release, so call it only if the two answers differ.
-        boolean goesByHead = pageIsExclusive != headIsExclusive && kernelChoices.followsLinux73();
-        return goesByHead ? headIsExclusive : pageIsExclusive;
+        if (headIsExclusive == pageIsExclusive) {
+            return pageIsExclusive;
+        }
+        return kernelChoices.followsLinux73() ? headIsExclusive : pageIsExclusive;
     }
 
-    /** The facts of an address that has no page frame of its own: it is empty, in swap, or maps the zero page. */
-    private static void addNoPhysicalPage(Map<String, String> facts, boolean zeroPage) {
+    /** The facts of an address that is empty or in swap. */
+    private static void addNoPhysicalPage(Map<String, String> facts) {
         PAGE_FLAGS.forEach(name -> facts.put(name, RunOutcome.NO));
-        facts.put("resident", yesOrNo(zeroPage));
+        facts.put("resident", RunOutcome.NO);
         facts.put("mapcount", "0");
         facts.put("node", RunOutcome.NOTHING);
-        facts.put(RunOutcome.ORDER, zeroPage ? "0" : RunOutcome.NOTHING);
-        if (zeroPage) {
-            facts.remove("mte-tagged"); // unknown for the zero page
-        }
+        facts.put(RunOutcome.ORDER, RunOutcome.NOTHING);
+    }
+
+    /** The zero page differs from no page at all in only three facts. */
+    private static void addZeroPage(Map<String, String> facts) {
+        addNoPhysicalPage(facts);
+        facts.put("resident", RunOutcome.YES);
+        facts.put(RunOutcome.ORDER, "0");
+        facts.remove("mte-tagged"); // unknown
     }
 
     private void addPhysicalPage(Map<String, String> facts, Pfn page, boolean isPrivate) {

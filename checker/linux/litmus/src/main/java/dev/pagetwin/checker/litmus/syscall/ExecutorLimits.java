@@ -16,7 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * if the call is <em>defined</em>, which means that the specification predicts what it does. The setting
  * {@code unchecked=yes} allows most undefined calls too.
  *
- * <p>{@link RaceLimits} has the restrictions on races, and {@link Rule#specificationCovers} those on a single type of call.
+ * <p>{@link RaceLimits} has the restrictions on races, and {@link Rule#specificationCovers} those on a single type of
+ * call.
  */
 public final class ExecutorLimits {
     /**

@@ -14,16 +14,16 @@ import java.util.function.UnaryOperator;
  * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and
  * truncation. Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
  *
- * <p>A rule starts with its precondition, which is {@code Rule.ALWAYS} if there is none. Where Linux has a choice, the
- * state ({@link Memory}) keeps all contents that a page may have.
+ * <p>A rule starts with its precondition, which is {@code Rule.ALWAYS} if there is none. Its second part gets the state
+ * before the call ({@link Memory}), and returns the state after it. Where Linux has a choice, that state keeps all
+ * contents that a page may have. A <em>granule</em> is the 16 bytes that share a tag.
  */
 final class FileCalls {
     /**
      * {@code FALLOC_FL_PUNCH_HOLE} ({@code shmem_undo_range}, {@code ext4_punch_hole}). The hole may start at a granule
      * within its first page.
      */
-    static final Rule PUNCH = Rule.succeedingWithEffect(
-            Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
+    static final Rule PUNCH = Rule.succeedingWithEffect(Rule.ALWAYS, FileCalls::punch);
 
     /**
      * Truncates the file and grows it again. That also drops the copies in private mappings ({@code
@@ -37,7 +37,7 @@ final class FileCalls {
 
     /** A read of the file returns the data last written, through the file or a shared mapping. */
     static final Rule READ =
-            Rule.checkingObservation(Rule.ALWAYS, FileCalls::read).definedOnlyIf(FileCalls::ioIsPossible);
+            Rule.checkingObservation(Rule.ALWAYS, FileCalls::read).definedOnlyIf(FileCalls::canPredictIo);
 
     /** Reads the file through a pipe, which holds the page itself. */
     static final Rule SPLICE = Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::read);
@@ -46,36 +46,57 @@ final class FileCalls {
      * Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The memfd must be sealed. The read may
      * always fail, since the kernel may refuse to create the dma-buf.
      */
-    static final Rule UDMABUF = Rule.checkingObservation(
-            (memory, call) -> memory.setup().has(Arg.SEALED),
-            (memory, call, seen) ->
-                    read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true)));
+    static final Rule UDMABUF = Rule.checkingObservation(FileCalls::isSealed, FileCalls::readThatMayFail);
 
     /** A write to the file changes its data, and no tag. */
     static final Rule WRITE =
-            Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::write).definedOnlyIf(FileCalls::ioIsPossible);
+            Rule.checkingObservation(Rule::isNotHugetlb, FileCalls::write).definedOnlyIf(FileCalls::canPredictIo);
 
     private FileCalls() {}
+
+    private static boolean isSealed(Memory memory, Call call) {
+        return memory.setup().has(Arg.SEALED);
+    }
+
+    // ---- calls that drop pages
 
     /** Linux truncates neither a sealed memfd, nor a hugetlb file in the middle of a page. */
     private static boolean canTruncate(Memory memory, Call call) {
         boolean cutsHugetlbPage = memory.usesHugetlb() && call.has(Arg.GRANULE);
-        return !memory.setup().has(Arg.SEALED) && !cutsHugetlbPage;
+        return !isSealed(memory, call) && !cutsHugetlbPage;
+    }
+
+    private static Memory punch(Memory memory, Call call) {
+        return discardFrom(memory, call, call.len(), page -> afterPunch(memory, page));
     }
 
     private static Memory truncate(Memory memory, Call call) {
         int pagesToEnd = memory.pages() - call.get(Arg.OFF);
-        return discardFrom(
-                memory, call, pagesToEnd, page -> memory.usesHugetlb() ? afterPunch(memory, page) : page.zapped());
+        return discardFrom(memory, call, pagesToEnd, page -> afterTruncate(memory, page));
     }
 
-    /**
-     * Whether the specification covers the call's kind of I/O. Unbuffered I/O needs a file on disk. It must also have
-     * no injected allocation failure, since a direct write that fails may still have reached the disk.
-     */
-    private static boolean ioIsPossible(Memory memory, Call call) {
-        boolean isBuffered = !call.has(Arg.IO);
-        return isBuffered || (memory.hasDiskFile() && Rule.hasNoInjectedFailure(memory, call));
+    /** Drops the file's pages behind the range. Pages with consecutive offsets are dropped together. */
+    private static Memory remove(Memory before, Call call) {
+        Memory memory = before;
+        int va = call.va();
+        while (va < call.range().end()) {
+            int offset = before.vma(call.mm(), va).offset();
+            int len = countConsecutiveOffsets(before, call, va);
+            memory = dropPages(memory, offset, len, page -> afterPunch(before, page));
+            va += len;
+        }
+        return memory;
+    }
+
+    /** How many of the call's pages, from {@code va} on, map consecutive pages of the file. At least 1. */
+    private static int countConsecutiveOffsets(Memory memory, Call call, int va) {
+        int offset = memory.vma(call.mm(), va).offset();
+        int count = 1;
+        while (va + count < call.range().end()
+                && memory.vma(call.mm(), va + count).offset() == offset + count) {
+            count++;
+        }
+        return count;
     }
 
     /**
@@ -90,11 +111,12 @@ final class FileCalls {
         if (granule == 0) {
             return dropPages(memory, offset, len, changeMapping);
         }
-        return dropPages(memory, offset + 1, len - 1, changeMapping)
-                .writeFile(
-                        offset,
-                        /* len= */ 1,
-                        content -> content.with(Field.DATA, granule, Content.GRANULES - granule, unused -> 0));
+        Memory withoutLaterPages = dropPages(memory, offset + 1, len - 1, changeMapping);
+        return withoutLaterPages.writeFile(offset, /* len= */ 1, content -> withDataZeroedFrom(content, granule));
+    }
+
+    private static Content withDataZeroedFrom(Content content, int firstGranule) {
+        return content.with(Field.DATA, firstGranule, Content.GRANULES - firstGranule, granule -> 0);
     }
 
     private static Memory dropPages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
@@ -103,38 +125,36 @@ final class FileCalls {
     }
 
     /**
-     * Returns a process's page as it is after a hole was punched in the file under it. There are three cases:
-     *
-     * <ul>
-     *   <li>A private copy with data survives, except in hugetlbfs.
-     *   <li>hugetlbfs may drop even such a copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}). So the page
-     *       may be unchanged or zapped.
-     *   <li>Any other page may be the file's own page, or may hold only zeros. Such a page too may be unchanged or
-     *       zapped.
-     * </ul>
+     * Returns a process's page as it is after a hole was punched in the file under it. If the page is certain to be a
+     * private copy with data, it survives. Any other page may be unchanged or zapped, so both stay possible.
      */
     private static Page afterPunch(Memory memory, Page page) {
         boolean isCertainlyCopy = !Sets.any(page.values(), PageValue::hasNoPrivateData);
+        // hugetlbfs may drop even a private copy, if it gets the VMA's lock (hugetlb_vmdelete_list).
         boolean survives = isCertainlyCopy && !memory.usesHugetlb();
         Page after = survives ? page : page.withAlternatives(page.zapped().values());
         // The process can no longer be sure that it maps the page that it has pinned.
         return after.with(Flag.PINNED, false);
     }
 
-    /** Drops the file's pages behind the range, one run of consecutive offsets at a time. */
-    private static Memory remove(Memory before, Call call) {
-        Memory memory = before;
-        int runLength;
-        for (int va = call.va(); va < call.range().end(); va += runLength) {
-            int offset = before.vma(call.mm(), va).offset();
-            runLength = 1;
-            while (va + runLength < call.range().end()
-                    && before.vma(call.mm(), va + runLength).offset() == offset + runLength) {
-                runLength++;
-            }
-            memory = dropPages(memory, offset, runLength, page -> afterPunch(before, page));
-        }
-        return memory;
+    /** Truncation zaps every page, even a private copy. Only in hugetlbfs does it act like punching a hole. */
+    private static Page afterTruncate(Memory memory, Page page) {
+        return memory.usesHugetlb() ? afterPunch(memory, page) : page.zapped();
+    }
+
+    // ---- reads and writes
+
+    /**
+     * Whether the specification covers the call's kind of I/O. Unbuffered I/O needs a file on disk. It must also have
+     * no injected allocation failure, since a direct write that fails may still have reached the disk.
+     */
+    private static boolean canPredictIo(Memory memory, Call call) {
+        boolean isBuffered = call.is(Arg.IO, "buffered");
+        return isBuffered || (memory.hasDiskFile() && Rule.hasNoInjectedFailure(memory, call));
+    }
+
+    private static Memory readThatMayFail(Memory memory, Call call, Observation seen) throws Violation {
+        return read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true));
     }
 
     /** Checks the data that was read, and keeps only the possible contents that agree with it. */
@@ -143,12 +163,8 @@ final class FileCalls {
             return memory;
         }
         int offset = call.get(Arg.OFF);
-        Set<Content> matching = Reads.requireMatching(
-                memory.file(offset),
-                call,
-                /* i= */ 0,
-                Field.DATA,
-                seen.pages().get(0).content());
+        Content seenContent = seen.pages().get(0).content(); // these calls access a single page
+        Set<Content> matching = Reads.requireMatching(memory.file(offset), call, /* i= */ 0, Field.DATA, seenContent);
         return memory.withFile(offset, /* len= */ 1, old -> matching);
     }
 

@@ -23,9 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
  * call computes the next state with the methods of this class.
  *
- * <p>A {@link Content} is the data and tags of a page. A page of the file is simply a set of contents. A {@link Page}
- * of a process has a VMA and a set of possible {@link PageValue}s. A value is either an anonymous page with its own
- * content, or means "the process sees the file's page here".
+ * <p>A {@link Content} is the data and tags of one page. For each page of the file, the state has a set of contents.
+ * For each {@link Page} of a process, it has a VMA and a set of {@link PageValue}s. Such a value is either a content of
+ * the process's own, or says "look in the file". For example, a private mapping of the file begins with {look in the
+ * file}. After a store of 7 it has {own content 7}.
  *
  * <p>{@code mm} is the number of a process, and {@code va} is the number of a page in the address range under test.
  */
@@ -78,24 +79,13 @@ public final class Memory {
         return setup.has(Arg.UNCHECKED);
     }
 
-    public boolean isAlive(int mm) {
-        return !processes.get(mm).isEmpty();
+    /** Whether the program's file is on a disk. By default it is a memfd. */
+    boolean hasDiskFile() {
+        return setup.has(Arg.FILE);
     }
 
-    public Vma vma(int mm, int va) {
-        return processes.get(mm).get(va).vma();
-    }
-
-    /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
-    public Set<Content> possibleContents(int mm, int va) {
-        Page page = processes.get(mm).get(va);
-        return Sets.flatMap(page.valuesAfterPossibleReclaim(), value -> possibleContents(page.vma(), value));
-    }
-
-    /** The contents behind one value: its anonymous page, or else whatever the file may hold at the VMA's offset. */
-    Set<Content> possibleContents(Vma vma, PageValue value) {
-        Content anon = value.anon();
-        return anon == null ? file(vma.offset()) : Set.of(anon);
+    boolean mapsDiskFile(Vma vma) {
+        return vma.fileBacked() && hasDiskFile();
     }
 
     /**
@@ -110,13 +100,14 @@ public final class Memory {
                 && rule.specificationCovers().test(this, call);
     }
 
-    boolean mapsDiskFile(Vma vma) {
-        return vma.fileBacked() && hasDiskFile();
+    // ---- the pages of processes
+
+    public boolean isAlive(int mm) {
+        return !processes.get(mm).isEmpty();
     }
 
-    /** Whether the program's file is on a disk. By default it is a memfd. */
-    boolean hasDiskFile() {
-        return setup.has(Arg.FILE);
+    public Vma vma(int mm, int va) {
+        return processes.get(mm).get(va).vma();
     }
 
     /** The first page of a range. */
@@ -128,9 +119,16 @@ public final class Memory {
         return processes.get(mm);
     }
 
-    /** The contents that one page of the file may have. */
-    Set<Content> file(int offset) {
-        return file.get(offset);
+    /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
+    public Set<Content> possibleContents(int mm, int va) {
+        Page page = processes.get(mm).get(va);
+        return Sets.flatMap(page.valuesAfterPossibleReclaim(), value -> possibleContents(page.vma(), value));
+    }
+
+    /** The contents behind one value: its own content, or else whatever the file may hold at the VMA's offset. */
+    Set<Content> possibleContents(Vma vma, PageValue value) {
+        Content ownContent = value.anon();
+        return ownContent == null ? file(vma.offset()) : Set.of(ownContent);
     }
 
     /** Whether the VMA of every page in a range passes the test. */
@@ -157,22 +155,33 @@ public final class Memory {
         return withPages(range, i -> change.apply(page(range.page(i))));
     }
 
+    private Range wholeProcess(int mm) {
+        return new Range(mm, 0, pagesOfProcess(mm).size());
+    }
+
+    // ---- the file
+
+    /** The contents that one page of the file may have. */
+    Set<Content> file(int offset) {
+        return file.get(offset);
+    }
+
     /**
      * This state with a change applied to every page, in any process, that maps one of the {@code len} pages of the
      * file from {@code offset} on.
      */
     Memory withFileMappingsChanged(int offset, int len, UnaryOperator<Page> change) {
+        UnaryOperator<Page> changeIfAffected = page -> mapsFileRange(page, offset, len) ? change.apply(page) : page;
         Memory memory = this;
         for (int mm = 0; mm < PROCESSES; mm++) {
-            memory = memory.withEachPageChanged(
-                    new Range(mm, 0, pagesOfProcess(mm).size()), page -> {
-                        int pageOffset = page.vma().offset();
-                        boolean isAffected =
-                                page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
-                        return isAffected ? change.apply(page) : page;
-                    });
+            memory = memory.withEachPageChanged(wholeProcess(mm), changeIfAffected);
         }
         return memory;
+    }
+
+    private static boolean mapsFileRange(Page page, int offset, int len) {
+        Vma vma = page.vma();
+        return vma.fileBacked() && vma.offset() >= offset && vma.offset() < offset + len;
     }
 
     /** This state with other possible contents for some pages of the file. The pages of processes stay as they are. */
@@ -182,18 +191,20 @@ public final class Memory {
 
     /**
      * This state after a write to {@code len} pages of the file. As in POSIX, a private mapping may or may not see the
-     * write, since the kernel may have copied the page for that mapping earlier. So each privately mapped page gets
-     * further possible values: private copies of the file's old contents.
+     * write, since the kernel may have copied the page for that mapping earlier. For example, if the write changes 3 to
+     * 5, a private mapping goes from {look in the file} to {look in the file, own content 3}.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
-        Memory withPossibleCopies = withFileMappingsChanged(
-                offset, len, page -> page.vma().shared() ? page : page.withAlternatives(valuesIfCopied(page)));
+        Memory withPossibleCopies = withFileMappingsChanged(offset, len, this::possiblyCopied);
         return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
     }
 
-    /** The values that a page would have if it had been copied from the file now. */
-    private Set<PageValue> valuesIfCopied(Page page) {
-        return Sets.flatMap(page.values(), value -> privateCopies(page.vma(), value));
+    /** Adds to a privately mapped page the possibility that the kernel has copied it from the file by now. */
+    private Page possiblyCopied(Page page) {
+        if (page.vma().shared()) {
+            return page;
+        }
+        return page.withAlternatives(Sets.flatMap(page.values(), value -> privateCopies(page.vma(), value)));
     }
 
     private Set<PageValue> privateCopies(Vma vma, PageValue value) {
@@ -201,6 +212,8 @@ public final class Memory {
                 possibleContents(vma, value),
                 content -> new PageValue(content, /* lazyFree= */ false, value.writeProtected()));
     }
+
+    // ---- two states
 
     /** Whether two states have the same processes, each with the same VMAs. */
     boolean hasSameVmas(Memory other) {
@@ -226,11 +239,15 @@ public final class Memory {
                 replaced(file, /* first= */ 0, pages(), i -> Sets.union(file(i), other.file(i)));
         Memory merged = new Memory(setup, processes, mergedFile);
         for (int mm = 0; mm < PROCESSES; mm++) {
-            Range whole = new Range(mm, 0, pagesOfProcess(mm).size());
-            merged = merged.withPages(whole, i -> {
-                Page otherPage = other.page(whole.page(i));
-                return page(whole.page(i)).withAlternatives(otherPage.values());
-            });
+            merged = merged.withProcess(mm, unionOfPages(pagesOfProcess(mm), other.pagesOfProcess(mm)));
+        }
+        return merged;
+    }
+
+    private static List<Page> unionOfPages(List<Page> pages, List<Page> others) {
+        List<Page> merged = new ArrayList<>(pages.size());
+        for (int va = 0; va < pages.size(); va++) {
+            merged.add(pages.get(va).withAlternatives(others.get(va).values()));
         }
         return merged;
     }

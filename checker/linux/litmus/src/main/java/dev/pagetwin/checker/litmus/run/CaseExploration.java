@@ -1,0 +1,137 @@
+package dev.pagetwin.checker.litmus.run;
+
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
+import dev.pagetwin.checker.model.cex.shrink.SizedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.NotApplicable;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Runs one program of a litmus test again and again, and collects what the runs find. Each run takes a way through the
+ * program that has not been tried yet, such as another interleaving. {@link CaseRunner} decides when to stop.
+ *
+ * <p>Each run boots a <em>design</em> (the implementation under test) beside the specification. The run fails if the
+ * two diverge. Otherwise it has an <em>outcome</em>: the values that its calls have shown, such as results and tags.
+ */
+final class CaseExploration {
+    /**
+     * The size of the largest machine whose whole state is compared with the specification after every step. A larger
+     * machine, as for a THP, is compared only after each call.
+     */
+    private static final int MAX_SIZE_COMPARED_EACH_STEP = 1000;
+
+    /** The most steps (operations of the specification) in one run. A program with a longer run is not supported. */
+    private static final int MAX_STEPS = 200_000;
+
+    private final Litmus.Case testCase;
+    private final Bounds bounds;
+    private final Design design;
+    private final Compare compare;
+
+    /** Remembers the choices of earlier runs, and steers each new run. */
+    private final Decisions decisions = new Decisions();
+
+    private final SetupEffects effects;
+    private final DataValues data;
+
+    private final Map<RunOutcome, CaseResult.Runs> outcomes = new LinkedHashMap<>();
+
+    /** The known differences from Linux that were met, each with the names of the values that it made unknown. */
+    private final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
+
+    /** The first run with each kind of divergence, by a short description of that kind. */
+    private final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
+
+    private int failedRuns;
+
+    CaseExploration(Litmus test, Litmus.Case testCase, Bounds bounds, Design design, Compare compare)
+            throws UnsupportedByModel {
+        this.testCase = testCase;
+        this.bounds = bounds;
+        this.design = design;
+        this.compare = compare;
+        this.effects = new SetupEffects(testCase.program(), test.namesSwap());
+        this.data = DataValues.of(testCase.program());
+    }
+
+    boolean hasNextRun() {
+        return decisions.hasNextRun();
+    }
+
+    /** Makes one more run, and returns its number of steps. */
+    int makeNextRun() throws UnsupportedByModel, NotApplicable {
+        decisions.startNextRun();
+        LiveRun models = boot();
+        CaseRun run = new CaseRun(testCase, models, decisions, effects, data);
+        RunOutcome outcome = run.makeCalls();
+        List<Op> stepsOfCalls = List.copyOf(models.ops());
+        cleanUp(models);
+        Divergence divergence = models.divergence();
+        if (divergence != null) {
+            failedRuns++;
+            failures.putIfAbsent(divergence.brief(), new CaseResult.FailedRun(bounds, models.ops(), divergence));
+        } else {
+            addOutcome(outcome, new SizedRun(bounds, stepsOfCalls), run);
+        }
+        return models.ops().size();
+    }
+
+    private LiveRun boot() throws NotApplicable {
+        LiveRun models = LiveRun.boot(bounds, design, compare)
+                .skippingInvariantsWhileEqual()
+                .limitedTo(MAX_STEPS);
+        // On a large machine, compare only every MAX_STEPS steps. No run is longer than that, so this turns the
+        // comparison after each step off.
+        return ModelSize.stateEntries(bounds) > MAX_SIZE_COMPARED_EACH_STEP ? models.compareEvery(MAX_STEPS) : models;
+    }
+
+    /**
+     * Reads all pages back and frees everything, which reveals lost tags and leaks in the design. Throws if the run was
+     * cut off at {@link #MAX_STEPS}.
+     */
+    private static void cleanUp(LiveRun models) throws UnsupportedByModel {
+        Cleanup.end(models);
+        if (models.isOver() && !models.hasFailed()) {
+            throw new UnsupportedByModel("runs of more than " + MAX_STEPS + " steps");
+        }
+    }
+
+    private void addOutcome(RunOutcome outcome, SizedRun steps, CaseRun run) {
+        outcomes.merge(outcome, new CaseResult.Runs(/* count= */ 1, steps, run.release()), CaseResult.Runs::plus);
+        for (Map.Entry<ModelLimit, Set<String>> unknownFacts : run.limits().entrySet()) {
+            limits.computeIfAbsent(unknownFacts.getKey(), absent -> new LinkedHashSet<>())
+                    .addAll(unknownFacts.getValue());
+        }
+    }
+
+    boolean hasFailures() {
+        return !failures.isEmpty();
+    }
+
+    /** What the runs so far have found. */
+    CaseResult result() {
+        // The notes name the test's settings that have had no effect in any run.
+        List<String> notes = outcomes.isEmpty() ? List.of() : effects.notes(testCase.sweptFailureCall());
+        return new CaseResult(
+                /* skipReason= */ null,
+                outcomes,
+                limits,
+                List.copyOf(failures.values()),
+                failedRuns,
+                effects.injectedRuns(),
+                notes,
+                decisions.leftOut());
+    }
+}

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.litmus.run;
+
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.large.Collapse;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.large.LargeSwapIn;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.state.Call.SwappingIn;
+import dev.pagetwin.spec.state.Va;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Remembers a test program's uses of {@code MADV_HUGEPAGE}, {@code MADV_NOHUGEPAGE} and {@code MADV_MERGEABLE}. Linux
+ * keeps that advice in VMA flags, which the model lacks. So the model may allocate a large folio where Linux would not.
+ *
+ * <p>For example, {@code MADV_MERGEABLE} on pages 0 and 1 splits a VMA before page 2. Linux then allocates no folio for
+ * pages 0 to 3, while the model still sees a single VMA.
+ */
+final class VmaAdvice {
+    private boolean usedHugePage;
+    private boolean usedNoHugePage;
+
+    /** The pages at which a range of {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} begins or ends. */
+    private final Set<Integer> boundaries = new HashSet<>();
+
+    /** Whether an mremap may have moved one of those ranges. */
+    private boolean boundariesAreOutOfDate;
+
+    /** Takes note of a call that has returned. */
+    void update(Call call) {
+        switch (call.type()) {
+            case HUGEPAGE -> {
+                usedHugePage = true;
+                addBoundariesOf(call);
+            }
+            case NOHUGEPAGE -> usedNoHugePage = true;
+            case KSM -> addBoundariesOf(call); // MADV_MERGEABLE
+            case MREMAP -> boundariesAreOutOfDate |= !boundaries.isEmpty();
+            default -> {}
+        }
+    }
+
+    private void addBoundariesOf(Call call) {
+        boundaries.add(call.va());
+        boundaries.add(call.range().end());
+    }
+
+    /** Whether the program has used {@code MADV_HUGEPAGE} so far. */
+    boolean hasAskedForHugePages() {
+        return usedHugePage;
+    }
+
+    /**
+     * Throws, and so skips the test, if the advice may keep Linux from allocating the large folio of this operation.
+     *
+     * @param op a {@code Large.Fault}, {@code LargeSwapIn.Read}, {@code Pmd.Fault} or {@code Collapse}
+     */
+    void requireNoObstacleToLargeFolio(Op op, Machine m) throws UnsupportedByModel {
+        if (usedNoHugePage) {
+            throw new UnsupportedByModel("faults and collapses after madvise.nohugepage");
+        }
+        if (boundariesAreOutOfDate || newFolioSpansBoundary(op, m)) {
+            throw new UnsupportedByModel("large folios across the end of a range of madvise.hugepage or ksm");
+        }
+    }
+
+    private boolean newFolioSpansBoundary(Op op, Machine m) {
+        if (op instanceof Large.Fault fault) {
+            return folioSpansBoundary(fault.va(), fault.order());
+        }
+        if (op instanceof LargeSwapIn.Read read) {
+            SwappingIn faultInProgress = m.call(read.mm(), SwappingIn.class);
+            return folioSpansBoundary(faultInProgress.va(), read.order());
+        }
+        int largestOrder = m.bounds().order();
+        if (op instanceof Pmd.Fault fault) {
+            return folioSpansBoundary(fault.va(), largestOrder);
+        }
+        return folioSpansBoundary(((Collapse) op).va(), largestOrder);
+    }
+
+    /** Whether there is a boundary inside the aligned folio of this order that contains {@code va}. */
+    private boolean folioSpansBoundary(Va va, int order) {
+        int pages = 1 << order;
+        int first = va.index() / pages * pages; // rounded down to the folio's start
+        return IntStream.range(first + 1, first + pages).anyMatch(boundaries::contains);
+    }
+}
