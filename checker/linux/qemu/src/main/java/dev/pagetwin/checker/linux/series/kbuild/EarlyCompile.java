@@ -78,7 +78,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
     private void compileOnly(Overlay version, Set<String> sources) throws IOException {
         seriesWorkspace.activateObjectsFor(version);
         KernelJob job = seriesWorkspace.jobFor(version);
-        Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
+        Make make = seriesWorkspace.configure(job, job.changedCFiles()).make();
         if (sources.isEmpty()) {
             make.prepare();
         } else {

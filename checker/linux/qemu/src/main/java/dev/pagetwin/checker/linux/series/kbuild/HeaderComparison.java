@@ -116,7 +116,7 @@ final class HeaderComparison {
         Preprocessed newCode = parseChanged(old, patched.read(common));
         TranslationUnit before = TranslationUnit.of(/* prefix= */ null, oldCode);
         TranslationUnit after = TranslationUnit.of(/* prefix= */ null, newCode);
-        after.movedSince(before, headers);
+        after.requireOnlyMovedSince(before, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
         return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
@@ -167,7 +167,7 @@ final class HeaderComparison {
         TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after, newCode);
         byte[] object =
                 Directories.readBytes(patched.make().workspace().objects().resolve(command.object()));
-        MovedLines movedLines = after.movedSince(before, headers);
+        MovedLines movedLines = after.requireOnlyMovedSince(before, headers);
         byte[] withNewLineNumbers = movedLines.applyTo(object);
         reusableObjects.put(command.object(), withNewLineNumbers);
 

@@ -81,7 +81,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         // An earlier run may have prepared the set already, for the same base and the same headers.
         String baseAndHeaders = Digest.of(base.lastBuiltKey(), headers.toString());
         if (!prepared.get(State.HEADERS).equals(baseAndHeaders)) {
-            workspace.useCopy(base, prepared);
+            workspace.activateCopy(base, prepared);
             if (isConfigSupported()) {
                 markUnaffectedObjects(headers);
             }

@@ -58,7 +58,7 @@ final class KernelCompiler {
     int compile(KernelJob job) throws IOException {
         try {
             boolean lastBuildCompleted = workspace.activeSet().hasCompleteBuild();
-            SeriesWorkspace.ConfiguredVersion version = seriesWorkspace.configure(job, job.filesWithoutPch());
+            SeriesWorkspace.ConfiguredVersion version = seriesWorkspace.configure(job, job.changedCFiles());
             Set<String> edited = version.edited();
             boolean isRelinkEnough = lastBuildCompleted && version.hasSameBuildRules() && canRelink(edited);
             int compiled = isRelinkEnough ? version.make().relink(edited) : buildImage(job, version.make());
@@ -147,7 +147,7 @@ final class KernelCompiler {
      * </ul>
      */
     private Set<String> likelyBrokenFiles(KernelJob job) {
-        Set<String> suspects = new TreeSet<>(job.filesWithoutPch());
+        Set<String> suspects = new TreeSet<>(job.changedCFiles());
         CompileError broken = errorInBase;
         if (broken != null) {
             suspects.addAll(broken.sources());

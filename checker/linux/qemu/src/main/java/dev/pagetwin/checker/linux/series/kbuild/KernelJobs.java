@@ -48,7 +48,7 @@ record KernelJobs(
      *
      * @param sources its source files
      * @param config the options to request from Kconfig
-     * @param filesWithoutPch the C files in which it differs from the base. They are compiled exactly as kbuild asks,
+     * @param changedCFiles the C files in which it differs from the base. They are compiled exactly as kbuild asks,
      *     while other files may get a precompiled header (PCH)
      * @param addedOptions the bool and tristate options that it adds to Kconfig, which are switched on if possible
      * @param name a description for the user
@@ -57,7 +57,7 @@ record KernelJobs(
     record KernelJob(
             Snapshot sources,
             ConfigRequest config,
-            Set<String> filesWithoutPch,
+            Set<String> changedCFiles,
             List<String> addedOptions,
             String name,
             String key) {}

@@ -144,8 +144,8 @@ final class SeriesBuilds {
         if (!objectsAreUpToDate) {
             compiler.compile(job);
         }
-        workspace.useScratch(workspace.activeSet());
-        Make make = seriesWorkspace.configure(job, job.filesWithoutPch()).make();
+        workspace.activateScratchCopy(workspace.activeSet());
+        Make make = seriesWorkspace.configure(job, job.changedCFiles()).make();
         make.addDebugInfo(files.stream().filter(compiler::hasObject).toList());
         info.store(workspace.objects(), job.sources());
     }

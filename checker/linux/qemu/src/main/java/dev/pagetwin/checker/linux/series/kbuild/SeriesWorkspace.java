@@ -145,7 +145,7 @@ final class SeriesWorkspace {
         runLockedUnlessCached(isCached, () -> {
             // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
             checkHostTools();
-            workspace.useScratch(baseObjects());
+            workspace.activateScratchCopy(baseObjects());
             work.run();
         });
     }
@@ -154,7 +154,7 @@ final class SeriesWorkspace {
     void activateObjectsFor(Overlay version) throws IOException {
         progress.reportPhase("copying objects");
         if (version.equals(jobs.series().base())) {
-            workspace.useBase(toolsDigest, baseConfigText());
+            workspace.activateBase(toolsDigest, baseConfigText());
         } else {
             activateCopyOfBaseObjects(version);
         }
@@ -173,9 +173,9 @@ final class SeriesWorkspace {
             // digestsOfHostCode() covers every changed header, since a program that the build runs may include it.
             String key =
                     Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
-            workspace.useSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
+            workspace.activateSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
         } else {
-            workspace.useSeries(baseObjects(), hostCodeDigest, jobs.changedFiles(version));
+            workspace.activateSeries(baseObjects(), hostCodeDigest, jobs.changedFiles(version));
         }
     }
 

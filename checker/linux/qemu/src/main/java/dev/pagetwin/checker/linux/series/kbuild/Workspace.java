@@ -96,7 +96,7 @@ record Workspace(BuildCache cache, Path directory) {
      * @param toolsDigest a digest of the tools that build it
      * @param requestedConfig the options that are requested from Kconfig, one on each line
      */
-    void useBase(String toolsDigest, String requestedConfig) throws IOException {
+    void activateBase(String toolsDigest, String requestedConfig) throws IOException {
         deactivate();
         // The base's objects may change now, and the series' objects began as a copy of them.
         sets().markSeriesObjectsStale();
@@ -126,7 +126,7 @@ record Workspace(BuildCache cache, Path directory) {
      * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run
      * @param changed the files in which the series differs from the base
      */
-    void useSeries(ObjectSet original, String hostCodeDigest, Set<String> changed) throws IOException {
+    void activateSeries(ObjectSet original, String hostCodeDigest, Set<String> changed) throws IOException {
         deactivate();
         ObjectSet series = sets().series();
         if (!sets().canKeepSeriesObjects(original, hostCodeDigest, changed)) {
@@ -138,12 +138,12 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /** Activates a throwaway copy of a set of objects. No cached kernel is ever linked from this copy. */
-    void useScratch(ObjectSet original) throws IOException {
-        useCopy(original, sets().scratch());
+    void activateScratchCopy(ObjectSet original) throws IOException {
+        activateCopy(original, sets().scratch());
     }
 
     /** Replaces {@code set} by a copy of {@code original}, and activates {@code set}. */
-    void useCopy(ObjectSet original, ObjectSet set) throws IOException {
+    void activateCopy(ObjectSet original, ObjectSet set) throws IOException {
         deactivate();
         copy(original, set);
         activate(set);
