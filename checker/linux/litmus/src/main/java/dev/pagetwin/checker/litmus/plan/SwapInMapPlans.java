@@ -45,7 +45,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
      *
      * @param afterLookup the state just after the fault has looked the slot up in the swap cache
      */
-    Plan mapAfterRead(Machine afterLookup) {
+    Plan mapPageOrFolio(Machine afterLookup) {
         SwappingIn fault = afterLookup.call(mm, SwappingIn.class);
         boolean wasInSwapCache = fault.page() != null;
         if (write) {

@@ -56,7 +56,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
     }
 
     private Plan readAndMapAnonymousPage(Machine afterLookup) {
-        Plan map = new SwapInMapPlans(mm, va, write, afterFailedAllocation).mapAfterRead(afterLookup);
+        Plan map = new SwapInMapPlans(mm, va, write, afterFailedAllocation).mapPageOrFolio(afterLookup);
         return readUnlessCachedThen(this::readFolioOrPage, map);
     }
 

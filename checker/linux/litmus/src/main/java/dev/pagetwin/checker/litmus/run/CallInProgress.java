@@ -106,7 +106,7 @@ public final class CallInProgress {
     }
 
     /** Like {@link #finishIn}, on the specification alone. */
-    public @Nullable PlanMove finishFrom(Machine start) {
+    public @Nullable PlanMove finishOnSpecification(Machine start) {
         Machine state = start;
         while (true) {
             PlanMove move = firstPossibleMove(state);
@@ -127,7 +127,7 @@ public final class CallInProgress {
     }
 
     /** The operations of the plan that have run so far. */
-    public List<Op> steps() {
+    public List<Op> operationsSoFar() {
         return Collections.unmodifiableList(operations);
     }
 }

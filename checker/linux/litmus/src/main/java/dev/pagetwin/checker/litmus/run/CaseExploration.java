@@ -132,6 +132,6 @@ final class CaseExploration {
                 failedRuns,
                 effects.injectedRuns(),
                 notes,
-                decisions.leftOut());
+                decisions.describeRunsLeftOut());
     }
 }

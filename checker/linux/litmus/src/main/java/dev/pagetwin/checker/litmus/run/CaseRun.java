@@ -197,7 +197,7 @@ final class CaseRun {
                     release(),
                     recorder.hasInjectedFailure(),
                     Set.copyOf(limits.met()));
-            if (decisions.revisits(state)) {
+            if (decisions.recordAndCheckIfSeen(state)) {
                 decisions.stopBranching();
             }
         }

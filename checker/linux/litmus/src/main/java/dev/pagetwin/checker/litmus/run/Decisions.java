@@ -50,7 +50,7 @@ final class Decisions {
 
     private long branchCount;
 
-    /** The states that were passed to {@link #revisits}. */
+    /** The states that were passed to {@link #recordAndCheckIfSeen}. */
     private final Set<Object> recordedStates = new HashSet<>();
 
     /** False from {@link #stopBranching} until the next run begins. */
@@ -105,7 +105,7 @@ final class Decisions {
      *
      * @param state everything on which the rest of the run depends
      */
-    boolean revisits(Object state) {
+    boolean recordAndCheckIfSeen(Object state) {
         boolean wasSeenBefore = !recordedStates.add(state);
         // While a run still replays its parent's decisions, it only sees the parent's states again. Those do not count.
         boolean isPastReplay = nextDecision > current.decision();
@@ -119,7 +119,7 @@ final class Decisions {
 
     /** Says which runs have not been made; null if there are none. */
     @Nullable
-    String leftOut() {
+    String describeRunsLeftOut() {
         Branch next = pending.peek();
         if (next == null) {
             return null;

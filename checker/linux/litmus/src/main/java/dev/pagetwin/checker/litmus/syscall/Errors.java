@@ -56,7 +56,7 @@ public final class Errors {
      */
     private static boolean mapsDiskFileWithMte(Memory memory, Call call) {
         return call.has(Arg.MTE)
-                && memory.mapsDiskFile(Mappings.vma(call))
+                && memory.mapsDiskFile(Mappings.firstVmaOf(call))
                 // The specification can predict an mmap with these arguments.
                 && Mappings.MMAP.specificationCovers().test(memory, call)
                 // With wide=yes the mapping would go on for 4 GiB, beyond the range that the next line checks.

@@ -25,7 +25,7 @@ final class Faults {
      */
     static boolean judgeAccessTookPlace(Memory memory, Call call, int i, Flag access, Observation seen)
             throws Violation {
-        Page page = memory.page(call.range().page(i));
+        Page page = memory.firstPageOf(call.range().page(i));
         Fault fault = seen.pages().get(i).fault();
         // ptrace writes with FOLL_FORCE, so the page need only be readable.
         Flag neededPermission = call.type() == CallType.PTRACE_POKE ? Flag.READ : access;

@@ -112,7 +112,7 @@ final class FileCalls {
             return dropPages(memory, offset, len, changeMapping);
         }
         Memory withoutLaterPages = dropPages(memory, offset + 1, len - 1, changeMapping);
-        return withoutLaterPages.writeFile(offset, /* len= */ 1, content -> withDataZeroedFrom(content, granule));
+        return withoutLaterPages.afterFileWrite(offset, /* len= */ 1, content -> withDataZeroedFrom(content, granule));
     }
 
     private static Content withDataZeroedFrom(Content content, int firstGranule) {
@@ -120,7 +120,7 @@ final class FileCalls {
     }
 
     private static Memory dropPages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
-        return memory.writeFile(offset, len, content -> Content.ZERO)
+        return memory.afterFileWrite(offset, len, content -> Content.ZERO)
                 .withFileMappingsChanged(offset, len, changeMapping);
     }
 
@@ -164,15 +164,15 @@ final class FileCalls {
         }
         int offset = call.get(Arg.OFF);
         Content seenContent = seen.pages().get(0).content(); // these calls access a single page
-        Set<Content> matching = Reads.requireMatching(memory.file(offset), call, /* i= */ 0, Field.DATA, seenContent);
-        return memory.withFile(offset, /* len= */ 1, old -> matching);
+        Set<Content> matching = Reads.requireMatching(memory.fileContents(offset), call, /* i= */ 0, Field.DATA, seenContent);
+        return memory.withFileContents(offset, /* len= */ 1, old -> matching);
     }
 
     private static Memory write(Memory memory, Call call, Observation seen) throws Violation {
         if (!succeeded(call, seen)) {
             return memory;
         }
-        return memory.writeFile(call.get(Arg.OFF), /* len= */ 1, Writes.contentChange(call, /* i= */ 0));
+        return memory.afterFileWrite(call.get(Arg.OFF), /* len= */ 1, Writes.contentChange(call, /* i= */ 0));
     }
 
     /** Whether the access has succeeded. Throws if it has failed although it was not allowed to. */

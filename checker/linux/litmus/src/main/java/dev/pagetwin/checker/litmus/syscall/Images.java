@@ -46,7 +46,7 @@ final class Images {
                         .filter(field -> !seen.mayFail() || !mayBeHole(before, content, field))
                         .toArray(Field[]::new);
                 memory = Reads.judgePageRead(memory, call, i, comparedFields, content);
-                taggedPages += memory.page(call.range().page(i)).vma().has(Flag.MTE) ? 1 : 0;
+                taggedPages += memory.firstPageOf(call.range().page(i)).vma().has(Flag.MTE) ? 1 : 0;
             }
         }
         return Rule.requireResult(taggedPages, memory, seen);

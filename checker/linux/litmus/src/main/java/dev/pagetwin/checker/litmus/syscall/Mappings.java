@@ -52,14 +52,14 @@ final class Mappings {
 
     /** Linux refuses {@code PROT_MTE} for a file on disk, and {@code MAP_DROPPABLE} for hugetlb. */
     private static boolean acceptsMmap(Memory memory, Call call) {
-        Vma vma = vma(call);
+        Vma vma = firstVmaOf(call);
         boolean isMteOnDiskFile = vma.has(Flag.MTE) && memory.mapsDiskFile(vma);
         boolean isDroppableHugetlb = vma.has(Flag.DROPPABLE) && memory.usesHugetlb();
         return !isMteOnDiskFile && !isDroppableHugetlb;
     }
 
     private static boolean canPredictMmap(Memory memory, Call call) {
-        boolean isAnonymousWithOffset = !vma(call).fileBacked() && call.has(Arg.OFF);
+        boolean isAnonymousWithOffset = !firstVmaOf(call).fileBacked() && call.has(Arg.OFF);
         // With wide=yes, the mapping goes on for 4 GiB after the call's pages. That extra part must lie wholly outside
         // the test range.
         boolean widePartOverlapsTestRange = call.has(Arg.WIDE) && call.range().end() != memory.pages();
@@ -68,12 +68,12 @@ final class Mappings {
     }
 
     private static Memory map(Memory memory, Call call) {
-        Vma first = vma(call).with(Flag.HUGETLB, memory.usesHugetlb());
+        Vma first = firstVmaOf(call).with(Flag.HUGETLB, memory.usesHugetlb());
         return memory.withPages(call.range(), i -> Page.fresh(first.pagesFurtherOn(i)));
     }
 
     /** The attributes of the first page that an mmap call creates. */
-    static Vma vma(Call call) {
+    static Vma firstVmaOf(Call call) {
         Backing backing;
         if (call.is(Arg.MAP, "shared")) {
             backing = Backing.SHARED;
@@ -174,7 +174,7 @@ final class Mappings {
         Vma first = memory.vma(call.mm(), call.va());
         // Page i of the result is the old page i, or a new page where the range has grown.
         IntFunction<Page> resultPage =
-                i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.pagesFurtherOn(i));
+                i -> i < call.len() ? memory.firstPageOf(call.range().page(i)) : Page.fresh(first.pagesFurtherOn(i));
         if (isInPlace(call)) {
             return memory.withPages(call.range(), i -> Page.HOLE).withPages(call.destination(), resultPage);
         }

@@ -111,7 +111,7 @@ public final class Memory {
     }
 
     /** The first page of a range. */
-    Page page(Range range) {
+    Page firstPageOf(Range range) {
         return processes.get(range.mm()).get(range.va());
     }
 
@@ -128,7 +128,7 @@ public final class Memory {
     /** The contents behind one value: its own content, or else whatever the file may hold at the VMA's offset. */
     Set<Content> possibleContents(Vma vma, PageValue value) {
         Content ownContent = value.anon();
-        return ownContent == null ? file(vma.offset()) : Set.of(ownContent);
+        return ownContent == null ? fileContents(vma.offset()) : Set.of(ownContent);
     }
 
     /** Whether the VMA of every page in a range passes the test. */
@@ -152,7 +152,7 @@ public final class Memory {
 
     /** This state with a change applied to each page of a range. */
     Memory withEachPageChanged(Range range, UnaryOperator<Page> change) {
-        return withPages(range, i -> change.apply(page(range.page(i))));
+        return withPages(range, i -> change.apply(firstPageOf(range.page(i))));
     }
 
     private Range wholeProcess(int mm) {
@@ -162,7 +162,7 @@ public final class Memory {
     // ---- the file
 
     /** The contents that one page of the file may have. */
-    Set<Content> file(int offset) {
+    Set<Content> fileContents(int offset) {
         return file.get(offset);
     }
 
@@ -185,8 +185,8 @@ public final class Memory {
     }
 
     /** This state with other possible contents for some pages of the file. The pages of processes stay as they are. */
-    Memory withFile(int offset, int len, UnaryOperator<Set<Content>> change) {
-        return new Memory(setup, processes, replaced(file, offset, len, i -> change.apply(file(offset + i))));
+    Memory withFileContents(int offset, int len, UnaryOperator<Set<Content>> change) {
+        return new Memory(setup, processes, replaced(file, offset, len, i -> change.apply(fileContents(offset + i))));
     }
 
     /**
@@ -194,9 +194,9 @@ public final class Memory {
      * write, since the kernel may have copied the page for that mapping earlier. For example, if the write changes 3 to
      * 5, a private mapping goes from {look in the file} to {look in the file, own content 3}.
      */
-    Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
+    Memory afterFileWrite(int offset, int len, UnaryOperator<Content> change) {
         Memory withPossibleCopies = withFileMappingsChanged(offset, len, this::possiblyCopied);
-        return withPossibleCopies.withFile(offset, len, contents -> Sets.map(contents, change));
+        return withPossibleCopies.withFileContents(offset, len, contents -> Sets.map(contents, change));
     }
 
     /** Adds to a privately mapped page the possibility that the kernel has copied it from the file by now. */
@@ -236,7 +236,7 @@ public final class Memory {
      */
     Memory unionWith(Memory other) {
         List<Set<Content>> mergedFile =
-                replaced(file, /* first= */ 0, pages(), i -> Sets.union(file(i), other.file(i)));
+                replaced(file, /* first= */ 0, pages(), i -> Sets.union(fileContents(i), other.fileContents(i)));
         Memory merged = new Memory(setup, processes, mergedFile);
         for (int mm = 0; mm < PROCESSES; mm++) {
             merged = merged.withProcess(mm, unionOfPages(pagesOfProcess(mm), other.pagesOfProcess(mm)));

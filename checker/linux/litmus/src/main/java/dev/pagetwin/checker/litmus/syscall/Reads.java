@@ -80,7 +80,7 @@ final class Reads {
         Set<Content> matching = possible;
         // A KVM guest sees the tags of every page, even without PROT_MTE.
         boolean seesTags =
-                memory.page(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
+                memory.firstPageOf(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
         for (Field field : fields) {
             if (field == Field.TAG && !seesTags) {
                 // Without PROT_MTE every tag must read as 0. The call below checks that. Its result is dropped, because
@@ -95,9 +95,9 @@ final class Reads {
 
     /** Keeps only the given contents of a page: in the file for a shared mapping, and otherwise in the process. */
     private static Memory narrowed(Memory memory, Range pageRange, Set<Content> matching) {
-        Vma vma = memory.page(pageRange).vma();
+        Vma vma = memory.firstPageOf(pageRange).vma();
         if (vma.shared()) {
-            return memory.withFile(vma.offset(), /* len= */ 1, old -> matching);
+            return memory.withFileContents(vma.offset(), /* len= */ 1, old -> matching);
         }
         // A private page has a set of possible values. Each value is an anonymous page with one content, or stands for
         // the file's page, which may have several. Keep each value that has at least one matching content.

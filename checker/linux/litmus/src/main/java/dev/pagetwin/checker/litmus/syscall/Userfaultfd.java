@@ -107,7 +107,7 @@ final class Userfaultfd {
         Range pageRange = call.range().page(i);
         requireEmpty(memory, pageRange, i);
         // Replace the page's content, and then write-protect it if the call has wp=yes.
-        return Writes.afterWrite(memory, pageRange, memory.page(pageRange).valuesAfterPossibleReclaim(), old -> content)
+        return Writes.afterWrite(memory, pageRange, memory.firstPageOf(pageRange).valuesAfterPossibleReclaim(), old -> content)
                 .withEachPageChanged(pageRange, page -> page.map(value -> value.withWriteProtection(call.has(Arg.WP))));
     }
 
@@ -123,7 +123,7 @@ final class Userfaultfd {
         Range to = call.destination().page(i);
         requireEmpty(memory, to, i);
         Set<PageValue> moved =
-                Sets.map(memory.page(from).values(), value -> value.withWriteProtection(/* on= */ false));
+                Sets.map(memory.firstPageOf(from).values(), value -> value.withWriteProtection(/* on= */ false));
         return memory.withEachPageChanged(to, page -> new Page(page.vma(), moved))
                 .withEachPageChanged(from, page -> Page.fresh(page.vma()));
     }
@@ -133,7 +133,7 @@ final class Userfaultfd {
      * page may be empty: a page of zeros, and a page of a private file mapping that has no private copy yet.
      */
     private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
-        Page page = memory.page(pageRange);
+        Page page = memory.firstPageOf(pageRange);
         boolean mayLackPrivateCopy = !page.vma().shared() && Sets.any(page.values(), PageValue::showsFile);
         if (!mayLackPrivateCopy && !Faults.mayBeMissing(memory, page)) {
             // The call should have stopped after i pages, and has done at least one more.

@@ -148,7 +148,7 @@ final class WriteProtection {
      */
     private static Memory judgeScan(Memory memory, Call call, Observation seen) throws Violation {
         long written = IntStream.range(0, call.len())
-                .mapToObj(i -> memory.page(call.range().page(i)).valuesAfterPossibleReclaim())
+                .mapToObj(i -> memory.firstPageOf(call.range().page(i)).valuesAfterPossibleReclaim())
                 .filter(WriteProtection::wasCertainlyWritten)
                 .count();
         long leastResult = seen.mayFail() ? 0 : written;
@@ -165,7 +165,7 @@ final class WriteProtection {
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
         return IntStream.range(0, range.len())
                 .filter(i -> Sets.any(
-                        memory.page(range.page(i)).valuesAfterPossibleReclaim(),
+                        memory.firstPageOf(range.page(i)).valuesAfterPossibleReclaim(),
                         value -> value.writeProtected() == writeProtected))
                 .count();
     }

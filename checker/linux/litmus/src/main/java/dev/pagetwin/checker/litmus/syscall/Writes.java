@@ -54,7 +54,7 @@ final class Writes {
         for (int i = 0; i < call.len(); i++) {
             Range pageRange = call.range().page(i);
             if (Faults.judgeAccessTookPlace(memory, call, i, Flag.WRITE, seen)) {
-                Set<PageValue> writable = WriteProtection.valuesAllowingWrite(memory, memory.page(pageRange));
+                Set<PageValue> writable = WriteProtection.valuesAllowingWrite(memory, memory.firstPageOf(pageRange));
                 if (writable.isEmpty()) {
                     // The write has succeeded although userfaultfd has certainly write-protected the page.
                     throw Violation.fault(call, i, /* found= */ Fault.NONE, /* expected= */ Fault.SIGBUS);
@@ -72,10 +72,10 @@ final class Writes {
      * @param values the values that the page may have had before the write
      */
     static Memory afterWrite(Memory memory, Range pageRange, Set<PageValue> values, UnaryOperator<Content> change) {
-        Vma vma = memory.page(pageRange).vma();
+        Vma vma = memory.firstPageOf(pageRange).vma();
         if (vma.shared()) {
             return memory.withPages(pageRange, i -> new Page(vma, values))
-                    .writeFile(vma.offset(), /* len= */ 1, change);
+                    .afterFileWrite(vma.offset(), /* len= */ 1, change);
         }
         Set<Content> contents = Sets.flatMap(values, value -> memory.possibleContents(vma, value));
         return memory.withPages(

@@ -96,9 +96,9 @@ record WholeCall(Call call) implements Moves.Move {
     @Override
     public List<Op> steps(Machine start) {
         CallInProgress dryRun = begin(start);
-        PlanMove ending = dryRun.finishFrom(start);
+        PlanMove ending = dryRun.finishOnSpecification(start);
         requireEffect(ending, dryRun, start);
-        return dryRun.steps();
+        return dryRun.operationsSoFar();
     }
 
     @Override
@@ -134,7 +134,7 @@ record WholeCall(Call call) implements Moves.Move {
         if (lacking.isPresent()) {
             throw refusal("the model lacks " + lacking.get());
         }
-        if (progress.steps().isEmpty()) {
+        if (progress.operationsSoFar().isEmpty()) {
             Optional<String> resultOrSignal =
                     firstRemark(ending, Remark.Kind.RESULT).or(() -> firstRemark(ending, Remark.Kind.SIGNAL));
             throw refusal(resultOrSignal.map(text -> "it only gives " + text).orElse("it has nothing to do"));
