@@ -3,34 +3,27 @@ package dev.pagetwin.checker.csource;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.coverage.Substitution;
+import dev.pagetwin.checker.csource.wasm.ForwardingMemory;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.spec.id.SlotNo;
-import java.util.List;
 
 /**
- * Answers the questions that arm64's C code asks about a {@code struct page}: the size of its folio, its swap entry and
- * its flags. The C code runs in a {@link TagSandbox}, and pagetwin's model calls it through two <em>hooks</em>. The
- * save hook saves a folio's tags at swap-out, and the restore hook restores them at swap-in.
+ * The folio on which arm64's C code is working. pagetwin calls that code through two <em>hooks</em>: one saves a
+ * folio's tags at swap-out, and the other restores them at swap-in. {@link TagCalls} announces the folio before each
+ * call. This class then answers the C code's questions about the folio's size and its swap entry.
  *
- * <p>For most pages, the answer comes straight from the model. For the folio that was passed to the running hook, this
- * class gives the answer that Linux would give at that moment. If that differs from the model's state, the class
- * records a {@link Substitution}, which is a note for the test report.
- *
- * <p>The C code keeps the saved tags of each swap slot in its own data structure, the <em>store</em>. pagetwin can
- * reach the store only through the hooks. So it also calls the hooks for its own purposes, on two <em>scratch
- * pages</em> that are not in the model: {@link #PEEK_PFN} to read the store, and {@link #FILL_PFN} to write it.
- *
- * <p>The C code may also read {@code folio->swap} straight from memory. The sandbox forwards each access to the
- * {@code struct page} array to {@link #read} or {@link #write}.
+ * <p>Usually the folio is part of pagetwin's model. But pagetwin also needs to read and set the tags that the C code
+ * has saved, and can reach them only through the hooks. For that it passes one of two <em>scratch pages</em>, which are
+ * not in the model: {@link #PEEK_PFN} or {@link #FILL_PFN}.
  */
 final class HookFolio implements ForwardingMemory.ForwardedWords {
-    /** The scratch page for reading the store: the restore hook copies a slot's saved tags to this page. */
+    /** The scratch page for reading a slot's saved tags: the restore hook copies them to this page. */
     static final int PEEK_PFN = 0xfffff;
 
-    /** The scratch page for writing the store: the save hook copies this page's tags to a slot. */
+    /** The scratch page for setting a slot's saved tags: the save hook copies them from this page. */
     static final int FILL_PFN = 0xffffe;
 
     /** The bit position of the swap type in {@code swp_entry_t}, as pagetwin's stub kernel headers define it. */
@@ -41,9 +34,6 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
 
     /** The offset of {@code folio->swap} in {@code struct page}, in 64-bit words. */
     static final int SWAP_WORD = 1;
-
-    /** The page flags by their bit number. The stub headers number the flags in the order of the enum. */
-    private static final List<PageFlag> FLAGS_BY_BIT = List.of(PageFlag.values());
 
     private enum Hook {
         NONE,
@@ -72,7 +62,7 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
         this.coverage = coverage;
     }
 
-    // ---- the running call
+    // ---- announcing a call
 
     void beginSave(int headPfn, @SlotNo int firstSlot, int pages) {
         begin(Hook.SAVE, headPfn, firstSlot, pages);
@@ -103,25 +93,35 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
         folioHead = 0;
     }
 
+    // ---- which folio it is
+
     boolean isBeingSaved() {
         return runningHook == Hook.SAVE;
     }
 
     boolean isScratchPage() {
-        return isScratchPage(folioHead);
+        return isScratchPfn(folioHead);
     }
 
     boolean isFillPage() {
         return folioHead == FILL_PFN;
     }
 
-    private static boolean isScratchPage(int pfn) {
+    static boolean isScratchPfn(int pfn) {
         return pfn == PEEK_PFN || pfn == FILL_PFN;
     }
 
-    /** Records a note for the report, unless pagetwin is running a hook for its own purposes, on a scratch page. */
+    /** Whether a page belongs to the folio. Always false outside a save or a restore. */
+    boolean contains(int pfn) {
+        return runningHook != Hook.NONE && pfn >= folioHead && pfn < folioHead + folioPages;
+    }
+
+    /**
+     * Notes for the test report that pagetwin has stood in for Linux. A hook on a scratch page is not part of the test,
+     * and leaves no note.
+     */
     void recordSubstitution(Substitution substitution) {
-        boolean isHookOnScratchPage = runningHook != Hook.NONE && isScratchPage(folioHead);
+        boolean isHookOnScratchPage = runningHook != Hook.NONE && isScratchPfn(folioHead);
         if (!isHookOnScratchPage) {
             coverage.recordSubstitution(substitution);
         }
@@ -129,17 +129,12 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
 
     // ---- size and swap entry
 
-    /** Whether a page belongs to the folio of the running hook. */
-    private boolean isInHookFolio(int pfn) {
-        return runningHook != Hook.NONE && pfn >= folioHead && pfn < folioHead + folioPages;
-    }
-
     int folioHeadOf(int pfn) {
-        return isInHookFolio(pfn) ? folioHead : env.folioHead(Ids.pfn(pfn));
+        return contains(pfn) ? folioHead : env.folioHead(Ids.pfn(pfn));
     }
 
     int folioPagesOf(int pfn) {
-        return isInHookFolio(pfn) ? folioPages : env.folioPages(Ids.pfn(pfn));
+        return contains(pfn) ? folioPages : env.folioPages(Ids.pfn(pfn));
     }
 
     /** Returns the swap entry of a page of the folio that is being saved or restored. */
@@ -147,15 +142,19 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
         if (runningHook == Hook.NONE) {
             throw new Unsupported("reads the swap entry of a page, which is only modelled in a save or a restore");
         }
-        if (!isInHookFolio(pfn)) {
+        if (!contains(pfn)) {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
         // A folio that is swapped in without the swap cache has no swap entry of its own. We still answer with the slot
         // that is being read, and note that in the report.
-        if (runningHook == Hook.RESTORE && !hasFlagInModel(pfn, PageFlag.SWAPCACHE)) {
+        if (runningHook == Hook.RESTORE && !isInSwapCache(pfn)) {
             recordSubstitution(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
         return encodeSwapEntry(Ids.slot(folioSlot + pfn - folioHead));
+    }
+
+    private boolean isInSwapCache(int pfn) {
+        return !isScratchPfn(pfn) && env.has(Ids.pfn(pfn), PageFlag.SWAPCACHE);
     }
 
     /** Encodes a slot as the stubs' {@code swp_entry_t}. */
@@ -165,7 +164,8 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
     }
 
     /**
-     * Reads a 64-bit word of the {@code struct page} array.
+     * Reads a 64-bit word of the {@code struct page} array. The sandbox calls this method when the C code reads {@code
+     * folio->swap} straight from memory.
      *
      * @throws Unsupported if the word is not {@code folio->swap} of the hook's folio
      */
@@ -181,80 +181,5 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
     @Override
     public void write(int index, long value) {
         throw new Unsupported("writes to struct page");
-    }
-
-    // ---- page flags
-
-    /** Answers the C code's test of a page flag, and records if the answer differs from the model's flag. */
-    boolean testPageFlag(int pfn, int bit) {
-        PageFlag flag = flagOfBit(bit);
-        boolean answer = hasFlagInLinux(pfn, flag);
-        if (answer != hasFlagInModel(pfn, flag)) {
-            recordSubstitution(Substitution.PAGE_FLAGS);
-        }
-        return answer;
-    }
-
-    private static PageFlag flagOfBit(int bit) {
-        if (bit < 0 || bit >= FLAGS_BY_BIT.size()) {
-            throw new Unsupported("tests bit " + bit + " of page->flags, which is not modelled");
-        }
-        return FLAGS_BY_BIT.get(bit);
-    }
-
-    /**
-     * Returns a page flag as Linux would have it during the running hook. The model's flag can differ, for two reasons.
-     * First, the model does not record flags that Linux sets only briefly, such as the folio lock during a swap-in.
-     * Second, some operations of the model swap many pages at once, and bypass the swap cache.
-     */
-    private boolean hasFlagInLinux(int pfn, PageFlag flag) {
-        if (!isInHookFolio(pfn)) {
-            return env.has(Ids.pfn(pfn), flag);
-        }
-        return switch (flag) {
-            case LOCKED, SWAPBACKED -> true;
-            // The page FILL_PFN poses as a tagged page, so that the C code saves its tags.
-            case MTE_TAGGED, MTE_LOCK -> pfn == FILL_PFN || hasFlagInModel(pfn, flag);
-            default -> runningHook == Hook.SAVE ? hasFlagDuringSave(pfn, flag) : hasFlagDuringRestore(pfn, flag);
-        };
-    }
-
-    /** A flag during a save. By then, reclaim has unmapped the folio and cleared its dirty flag for the write. */
-    private boolean hasFlagDuringSave(int pfn, PageFlag flag) {
-        return switch (flag) {
-            case SWAPCACHE -> true;
-            case DIRTY, MAPPED -> false;
-            // The page FILL_PFN has no flags in the model, and poses as an ordinary anonymous page on its way to swap.
-            case ANON -> pfn == FILL_PFN || hasFlagInModel(pfn, flag);
-            default -> hasFlagInModel(pfn, flag);
-        };
-    }
-
-    /** A flag during a restore. */
-    private boolean hasFlagDuringRestore(int pfn, PageFlag flag) {
-        if (pfn == PEEK_PFN) {
-            // The scratch page poses as a page that was just read into the swap cache.
-            return flag == PageFlag.SWAPCACHE;
-        }
-        boolean bypassedSwapCache = !hasFlagInModel(pfn, PageFlag.SWAPCACHE);
-        if (bypassedSwapCache) {
-            // In Linux such a folio is newly allocated, and has no flags yet.
-            return false;
-        }
-        if (flag == PageFlag.ANON) {
-            // In Linux a folio that was read into the swap cache becomes anonymous only when it is first mapped.
-            return hasFlagInModel(pfn, PageFlag.ANON) && hasEverBeenMapped(pfn);
-        }
-        return hasFlagInModel(pfn, flag);
-    }
-
-    /** Whether a page is mapped or was mapped before. We assume that a page with PG_mte_tagged was mapped before. */
-    private boolean hasEverBeenMapped(int pfn) {
-        return hasFlagInModel(pfn, PageFlag.MAPPED) || hasFlagInModel(pfn, PageFlag.MTE_TAGGED);
-    }
-
-    /** Whether the page has the flag in the model. A scratch page is not in the model, and has no flags. */
-    private boolean hasFlagInModel(int pfn, PageFlag flag) {
-        return !isScratchPage(pfn) && env.has(Ids.pfn(pfn), flag);
     }
 }

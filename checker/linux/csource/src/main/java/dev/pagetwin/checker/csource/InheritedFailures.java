@@ -64,7 +64,7 @@ public final class InheritedFailures {
             remember(baseFailure);
             return true;
         }
-        boolean failsAlike = baseFailure != null && isSame(baseFailure, failure);
+        boolean failsAlike = baseFailure != null && isAlike(baseFailure, failure);
         if (failsAlike || baseLosesSameRace(bounds, compare, ops, failure)) {
             remember(failure);
             return true;
@@ -75,7 +75,7 @@ public final class InheritedFailures {
     /** Whether the base leaks, and the patched code has a different failure that is more than a leak. */
     private static boolean isUnrelatedLeak(Divergence baseFailure, Divergence failure) {
         boolean patchedCodeOnlyLeaks = failure.broken().equals(List.of(LEAK));
-        return isLeak(baseFailure) && !isSame(baseFailure, failure) && !patchedCodeOnlyLeaks;
+        return isLeak(baseFailure) && !isAlike(baseFailure, failure) && !patchedCodeOnlyLeaks;
     }
 
     private void remember(Divergence failure) {
@@ -89,7 +89,7 @@ public final class InheritedFailures {
      * Whether the two failures are alike: they are at the same step, both or neither are crashes, and the base breaks
      * every property that the patched code breaks.
      */
-    private static boolean isSame(Divergence baseFailure, Divergence failure) {
+    private static boolean isAlike(Divergence baseFailure, Divergence failure) {
         return baseFailure.step() == failure.step()
                 && isCrash(baseFailure) == isCrash(failure)
                 && baseFailure.broken().containsAll(failure.broken());

@@ -60,7 +60,7 @@ final class PerSlotStoreInC extends StoreInC {
                 // as a pass, unless the failure is a crash.
                 return divergence.failure() != FailureClass.CRASH;
             }
-            if (!store.hasOnlySavedTags()) {
+            if (!store.canRebuildFromSavedTags()) {
                 return false;
             }
         }
@@ -82,7 +82,7 @@ final class PerSlotStoreInC extends StoreInC {
     }
 
     /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
-    private boolean hasOnlySavedTags() {
+    private boolean canRebuildFromSavedTags() {
         // calls() is the superclass's bridge to the C code. Its snapshot() covers the whole C state.
         long[] actualState = calls().snapshot();
         try {
@@ -100,7 +100,7 @@ final class PerSlotStoreInC extends StoreInC {
     public long[] save() {
         long[] words = cachedSnapshot;
         if (words == null) {
-            if (!hasOnlySavedTags()) {
+            if (!canRebuildFromSavedTags()) {
                 throw new Unsupported("the C code has state besides each slot's saved tags; use --symmetry off");
             }
             words = pack(allSavedTags());

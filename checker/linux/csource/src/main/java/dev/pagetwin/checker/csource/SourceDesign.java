@@ -11,10 +11,11 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
@@ -49,37 +50,70 @@ public final class SourceDesign implements Design {
     /** A granule is the part of a page that has one tag, and a byte holds two tags. */
     private static final int GRANULES_OF_4K_PAGE = 2 * PageTagsForC.MIN_TAG_BYTES;
 
+    /** Which code for memory tags the C files have. Page table code is independent of this. */
+    private enum TagCode {
+        /** The files have only page table code. */
+        NONE,
+        /** arm64's functions for pages in RAM, such as {@code copy_highpage}. The reference handles swap. */
+        MTE_RAM_ONLY,
+        /** arm64's tag store, which keeps the tags of swapped-out pages, and perhaps the functions for RAM too. */
+        MTE_STORE,
+        /** SPARC's tag store. */
+        ADI_STORE;
+
+        static TagCode of(Map<Shim, SourceCompiler> compilers) {
+            if (compilers.containsKey(Shim.ADI)) {
+                return ADI_STORE;
+            }
+            SourceCompiler mteCompiler = compilers.get(Shim.TAGS);
+            if (mteCompiler == null) {
+                return NONE;
+            }
+            return StoreInC.isDefinedBy(mteCompiler) ? MTE_STORE : MTE_RAM_ONLY;
+        }
+    }
+
     private final String name;
-    // The compiler for each kind of file, or null if no file is of that kind.
-    private final @Nullable SourceCompiler tagsCompiler;
-    private final @Nullable SourceCompiler tablesCompiler;
-    private final @Nullable SourceCompiler adiCompiler;
-    private final List<SourceCompiler> allCompilers;
+
+    /** A compiler for each kind of file that the user has given. */
+    private final Map<Shim, SourceCompiler> compilers;
+
+    private final TagCode tagCode;
+    private final SourceCoverage coverage;
+
+    /** Whether leaked memory fails a run. False in the result of {@link #ignoringLeaks}. */
+    private final boolean reportsLeaks;
+
     /** The same files without the patch; null if there is no patch, or if the patch adds all of them. */
     private final @Nullable SourceDesign base;
 
-    private final SourceCoverage coverage;
-    private final Map<Shim, SourceCompiler> compilers;
     /** Finds and remembers the failures that the base has too; null if there is no base. */
     private final @Nullable InheritedFailures inheritedFailures;
-    /** Whether leaked memory fails a run. False in the result of {@link #ignoringLeaks}. */
-    private boolean reportsLeaks = true;
+
     /** The cached result of {@link #savesTagsBySlot()}; null until that method is first called. */
     private volatile @Nullable Boolean savesTagsBySlot;
+
     /** The cached result of {@link #cpus()}; null until that method is first called. */
     private volatile @Nullable List<Cpu> cpus;
 
     SourceDesign(
             String name, Map<Shim, SourceCompiler> compilers, @Nullable SourceDesign base, SourceCoverage coverage) {
-        this.coverage = coverage;
+        this(name, compilers, base, coverage, /* reportsLeaks= */ true);
+    }
+
+    private SourceDesign(
+            String name,
+            Map<Shim, SourceCompiler> compilers,
+            @Nullable SourceDesign base,
+            SourceCoverage coverage,
+            boolean reportsLeaks) {
         this.name = name;
-        this.allCompilers = List.copyOf(compilers.values());
-        this.base = base;
         this.compilers = compilers;
+        this.tagCode = TagCode.of(compilers);
+        this.coverage = coverage;
+        this.reportsLeaks = reportsLeaks;
+        this.base = base;
         this.inheritedFailures = base == null ? null : new InheritedFailures(base);
-        this.tagsCompiler = compilers.get(Shim.TAGS);
-        this.tablesCompiler = compilers.get(Shim.TABLES);
-        this.adiCompiler = compilers.get(Shim.ADI);
     }
 
     /**
@@ -116,6 +150,19 @@ public final class SourceDesign implements Design {
         }
     }
 
+    private boolean hasPageTableCode() {
+        return compilers.containsKey(Shim.TABLES);
+    }
+
+    /** The compiler for a kind of file that the user is known to have given. */
+    private SourceCompiler compilerFor(Shim shim) {
+        SourceCompiler compiler = compilers.get(shim);
+        if (compiler == null) {
+            throw new IllegalStateException("no file needs the shim " + shim);
+        }
+        return compiler;
+    }
+
     // ---- what the design can run on
 
     @Override
@@ -129,10 +176,11 @@ public final class SourceDesign implements Design {
      */
     @Override
     public Profile profile(Profile profile) {
-        if (adiCompiler != null) {
-            return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), /* scrub= */ true);
-        }
-        return tagsCompiler == null ? profile : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
+        return switch (tagCode) {
+            case NONE -> profile;
+            case MTE_RAM_ONLY, MTE_STORE -> profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
+            case ADI_STORE -> new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), /* scrub= */ true);
+        };
     }
 
     /** Why this design cannot run on a simulated machine of this size, or null if it can. */
@@ -144,22 +192,24 @@ public final class SourceDesign implements Design {
         if (isAbove4k && !isPowerOfTwo) {
             return "no kernel has pages of this size";
         }
-        boolean hasTagStoreInC = adiCompiler != null || (tagsCompiler != null && StoreInC.isDefinedBy(tagsCompiler));
-        // mms is the number of address spaces, and vas the number of virtual pages in each.
-        int mostPagesInSwap = Math.min(bounds.slots(), bounds.mms() * bounds.vas());
-        if (hasTagStoreInC && (bounds.slots() > MAX_SLOTS || mostPagesInSwap > MAX_PAGES_IN_SWAP)) {
+        boolean hasTagStoreInC = tagCode == TagCode.MTE_STORE || tagCode == TagCode.ADI_STORE;
+        if (hasTagStoreInC && hasTooMuchSwap(bounds)) {
             return "swap is too large for a store in C";
         }
-        if (adiCompiler != null) {
-            // The C code for ADI needs the same kind of machine as POSTED, a Java design for ADI.
-            return AdiDesign.POSTED.skipReason(bounds);
-        }
-        if (tagsCompiler != null) {
-            return null;
-        }
-        // The only C code is for page tables. It has work to do only if a contpte block has several PTEs.
         boolean hasContpteBlocks = bounds.cont() > 1;
-        return hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
+        return switch (tagCode) {
+            // The only C code is for page tables, and has nothing to do without contpte.
+            case NONE -> hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
+            case MTE_RAM_ONLY, MTE_STORE -> null;
+            // The C code needs the same kind of machine as POSTED, a Java design for ADI.
+            case ADI_STORE -> AdiDesign.POSTED.skipReason(bounds);
+        };
+    }
+
+    private static boolean hasTooMuchSwap(Bounds bounds) {
+        int virtualPagesOfAllProcesses = bounds.mms() * bounds.vas();
+        int mostPagesInSwap = Math.min(bounds.slots(), virtualPagesOfAllProcesses);
+        return bounds.slots() > MAX_SLOTS || mostPagesInSwap > MAX_PAGES_IN_SWAP;
     }
 
     /** The CPU models to test on. Only page table code in C can need more than the default. */
@@ -167,7 +217,7 @@ public final class SourceDesign implements Design {
     public List<Cpu> cpus() {
         List<Cpu> result = cpus;
         if (result == null) {
-            result = tablesCompiler == null ? Design.super.cpus() : TablesInC.cpus(tablesCompiler);
+            result = hasPageTableCode() ? TablesInC.cpus(compilerFor(Shim.TABLES)) : Design.super.cpus();
             cpus = result;
         }
         return result;
@@ -176,7 +226,7 @@ public final class SourceDesign implements Design {
     /** Whether the C code has a trylock. Some steps are then also run with the lock held by another task. */
     @Override
     public boolean triesLocks() {
-        return allCompilers.stream().anyMatch(SourceCompiler::triesLocks);
+        return compilers.values().stream().anyMatch(SourceCompiler::triesLocks);
     }
 
     @Override
@@ -193,7 +243,7 @@ public final class SourceDesign implements Design {
     /** Whether the design only handles tags, and has no page table code. */
     @Override
     public boolean onlyStoresSwapTags() {
-        return tablesCompiler == null;
+        return !hasPageTableCode();
     }
 
     /** Whether the saved tags of each slot are the C code's whole state. The first call runs a short random test. */
@@ -208,15 +258,11 @@ public final class SourceDesign implements Design {
     }
 
     private boolean testSavesTagsBySlot() {
-        if (adiCompiler != null) {
-            return false; // ADI saves tags by virtual address
-        }
-        SourceCompiler compiler = tagsCompiler;
-        if (compiler == null || !StoreInC.isDefinedBy(compiler)) {
-            return true; // the reference's tag store is used, which saves tags by slot
-        }
-        // Run the random test, and keep it out of the coverage report.
-        return coverage.runWithoutCoverage(() -> PerSlotStoreInC.passesTrial(compiler));
+        return switch (tagCode) {
+            case NONE, MTE_RAM_ONLY -> true; // the reference's tag store is used, which saves tags by slot
+            case MTE_STORE -> coverage.runWithoutCoverage(() -> PerSlotStoreInC.passesTrial(compilerFor(Shim.TAGS)));
+            case ADI_STORE -> false; // ADI saves tags by virtual address
+        };
     }
 
     // ---- booting
@@ -227,40 +273,41 @@ public final class SourceDesign implements Design {
      */
     @Override
     public Kernel boot(Bounds bounds) {
-        SourceCompiler compiler = tablesCompiler;
-        if (compiler == null) {
-            return Reference.bootWithStaleTags(bounds, hooks(bounds), Paths.REFERENCE);
-        }
-        // Replace the reference's page tables with the C code, if the machine has contpte blocks.
-        Paths paths = Paths.REFERENCE.with(
-                PageTables.class,
-                kernel -> kernel.geometry.cont() > 1
-                        ? new TablesInC(compiler, coverage, kernel.geometry, kernel.frames, kernel.arch)
-                        : new PageTables(kernel.geometry));
-        return Reference.bootWithStaleTags(bounds, hooks(bounds), paths);
+        Paths paths =
+                hasPageTableCode() ? Paths.REFERENCE.with(PageTables.class, this::newPageTables) : Paths.REFERENCE;
+        return Reference.bootWithStaleTags(bounds, newArchHooks(bounds), paths);
     }
 
-    /**
-     * Chooses the arch hooks. They come from the C files if these define any, and otherwise from the Java reference.
-     */
-    private ArchHooks hooks(Bounds bounds) {
-        if (adiCompiler != null) {
-            return reportsLeaks ? new AdiInC(adiCompiler) : new AdiInC(adiCompiler).ignoringLeaks();
-        }
-        if (tagsCompiler == null) {
-            return Reference.hooks(bounds.profile());
-        }
-        if (!StoreInC.isDefinedBy(tagsCompiler)) {
-            // The C code has no tag store, only functions for the tags of resident pages.
-            return new PagesInC(tagsCompiler);
-        }
+    /** The page tables run the C code only if the machine has contpte blocks. */
+    private PageTables newPageTables(Core core) {
+        boolean hasContpteBlocks = core.geometry.cont() > 1;
+        return hasContpteBlocks
+                ? new TablesInC(compilerFor(Shim.TABLES), coverage, core.geometry, core.frames, core.arch)
+                : new PageTables(core.geometry);
+    }
+
+    /** The functions through which core mm has the architecture save, restore and copy tags. */
+    private ArchHooks newArchHooks(Bounds bounds) {
+        return switch (tagCode) {
+            case NONE -> Reference.hooks(bounds.profile());
+            case MTE_RAM_ONLY -> new PagesInC(compilerFor(Shim.TAGS));
+            case MTE_STORE -> newMteStore(compilerFor(Shim.TAGS));
+            case ADI_STORE -> newAdiStore(compilerFor(Shim.ADI));
+        };
+    }
+
+    private ArchHooks newMteStore(SourceCompiler compiler) {
         if (!reportsLeaks) {
-            return new StoreInC(tagsCompiler).ignoringLeaks();
+            return new StoreInC(compiler).ignoringLeaks();
         }
         // A search takes snapshots of the C state. PerSlotStoreInC records only each slot's tags, not the whole C heap.
         // That is sound only after the test in savesTagsBySlot() has passed.
         boolean isKnownToSaveBySlot = Boolean.TRUE.equals(savesTagsBySlot);
-        return isKnownToSaveBySlot ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
+        return isKnownToSaveBySlot ? new PerSlotStoreInC(compiler) : new StoreInC(compiler);
+    }
+
+    private ArchHooks newAdiStore(SourceCompiler compiler) {
+        return reportsLeaks ? new AdiInC(compiler) : new AdiInC(compiler).ignoringLeaks();
     }
 
     // ---- comparison with the base
@@ -272,9 +319,8 @@ public final class SourceDesign implements Design {
 
     /** Returns a copy of this design in which leaked memory does not fail a run. The two share their coverage. */
     public SourceDesign ignoringLeaks() {
-        SourceDesign design = new SourceDesign(name, compilers, base == null ? null : base.ignoringLeaks(), coverage);
-        design.reportsLeaks = false;
-        return design;
+        SourceDesign baseIgnoringLeaks = base == null ? null : base.ignoringLeaks();
+        return new SourceDesign(name, compilers, baseIgnoringLeaks, coverage, /* reportsLeaks= */ false);
     }
 
     /** Whether the base fails on the same steps. If so, the failure is remembered, and not blamed on the patch. */
@@ -330,7 +376,7 @@ public final class SourceDesign implements Design {
     @Override
     public List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {
         List<String> lines = new ArrayList<>();
-        for (SourceCompiler compiler : allCompilers) {
+        for (SourceCompiler compiler : compilers.values()) {
             lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));
         }
         if (base != null) {

@@ -78,7 +78,7 @@ final class StubLimits {
                 } else {
                     boolean inUsersFile = file.equals(error.group(1));
                     isStubLimit = isUndeclaredGlobal(diagnostic)
-                            || (inUsersFile && usesUnknownMacro(text, lineNumber, namesInStubs));
+                            || (inUsersFile && callsUnknownName(text, lineNumber, namesInStubs));
                 }
                 return isStubLimit ? limitException(List.of(diagnostic)) : failure;
             }
@@ -108,7 +108,7 @@ final class StubLimits {
      * Whether a line calls a name that neither the stubs nor the file define. The name may be a loop macro, as in
      * <code>for_each_page(p) {</code>. clang then reports only a syntax error, and not the missing name.
      */
-    private static boolean usesUnknownMacro(String text, int lineNumber, Set<String> namesInStubs) {
+    private static boolean callsUnknownName(String text, int lineNumber, Set<String> namesInStubs) {
         String line = text.lines().skip(lineNumber - 1L).findFirst().orElse("");
         return CALL.matcher(line)
                 .results()

@@ -3,8 +3,10 @@ package dev.pagetwin.checker.csource;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.coverage.SourceCoverage;
 import dev.pagetwin.checker.csource.coverage.Substitution;
+import dev.pagetwin.checker.csource.wasm.ForwardingMemory;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
+import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -21,8 +23,18 @@ import java.util.Set;
  *
  * <p>That C code runs as WebAssembly, in {@link TablesInC}. WebAssembly calls such outside functions <em>imports</em>.
  * Each import has a handler here, which gets the C arguments as an array. The handler of a void function returns 0.
+ *
+ * <p>The C code sees the PTEs of all address spaces as one array. The PTE for virtual page {@code va} of address
+ * space {@code mm} has the index {@code mm * PTES_PER_MM + va}. {@link ForwardingMemory} forwards each plain access to
+ * that array to {@link #read} or {@link #write}.
  */
-final class TableImports {
+final class TableImports implements ForwardingMemory.ForwardedWords {
+    /** The PTEs per address space in the C code's array. Must match pagetwin's C wrappers around the accessors. */
+    private static final int PTES_PER_MM = 1 << 16;
+
+    /** The largest number of address spaces. Must match the C wrappers too. */
+    private static final int MAX_MMS = 64;
+
     /** The C code has 4 KB pages. */
     private static final int PAGE_SHIFT = 12;
 
@@ -32,7 +44,11 @@ final class TableImports {
     private final TablesInC tables;
     private final SourceCoverage coverage;
 
-    TableImports(TablesInC tables, SourceCoverage coverage) {
+    TableImports(TablesInC tables, Geometry geometry, SourceCoverage coverage) {
+        if (geometry.mms() > MAX_MMS || geometry.vas() > PTES_PER_MM) {
+            throw new IllegalArgumentException(
+                    "the C shim supports " + MAX_MMS + " address spaces of " + PTES_PER_MM + " pages");
+        }
         this.tables = tables;
         this.coverage = coverage;
     }
@@ -98,12 +114,13 @@ final class TableImports {
     private Map<String, WasmInstance.ImportHandler> hardwareImports() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         handlers.put("xchg", args -> {
-            int index = tables.indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
-            return tables.exchangePte(index, /* value= */ args[1]);
+            int index = indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
+            return tables.exchangeRawPte(mmOf(index), vaOf(index), /* value= */ args[1]);
         });
         handlers.put("cmpxchg", args -> {
-            int index = tables.indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
-            return tables.compareAndExchangePte(index, /* expected= */ args[1], /* value= */ args[2]);
+            int index = indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
+            return tables.compareAndExchangeRawPte(
+                    mmOf(index), vaOf(index), /* expected= */ args[1], /* value= */ args[2]);
         });
         // The C code has flushed the TLB for a range of pages.
         handlers.put("flushed", args -> {
@@ -114,9 +131,9 @@ final class TableImports {
             return 0;
         });
         // Whether the CPU has level 3 of break-before-make: a block may change its size without being unmapped first.
-        handlers.put("has_bbml3", args -> tables.simulatedCpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
+        handlers.put("has_bbml3", args -> tables.cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
         // Whether the CPU marks a PTE dirty by itself, without a fault.
-        handlers.put("manages_dirty", args -> tables.simulatedCpu().managesDirty() ? 1 : 0);
+        handlers.put("manages_dirty", args -> tables.cpu().managesDirty() ? 1 : 0);
         // The C code has asked whether the CPU has a feature. Record that for the coverage report. The arguments are
         // the calling function, the feature and the answer. The answer is returned unchanged.
         handlers.put("feature", args -> {
@@ -124,5 +141,45 @@ final class TableImports {
             return args[2];
         });
         return handlers;
+    }
+
+    // ---- the array of PTEs
+
+    /** @throws Trap if the index is outside the page tables */
+    @Override
+    public long read(int index) {
+        requirePteAt(index);
+        return tables.readRawPte(mmOf(index), vaOf(index));
+    }
+
+    /** @throws Trap if the index is outside the page tables */
+    @Override
+    public void write(int index, long value) {
+        requirePteAt(index);
+        tables.writeRawPte(mmOf(index), vaOf(index), value);
+    }
+
+    /** The index of the PTE that an atomic operation of {@code size} bytes accesses. */
+    private int indexForAtomic(long address, long size) {
+        if (address < ForwardingMemory.FORWARDED_BASE || size != Long.BYTES) {
+            throw new Unsupported("an atomic access to something other than a whole PTE");
+        }
+        int index = (int) (address - ForwardingMemory.FORWARDED_BASE) / Long.BYTES;
+        requirePteAt(index);
+        return index;
+    }
+
+    private void requirePteAt(int index) {
+        if (!tables.hasPte(mmOf(index), vaOf(index))) {
+            throw new Trap("accesses a PTE outside the page tables");
+        }
+    }
+
+    private static int mmOf(int index) {
+        return index / PTES_PER_MM;
+    }
+
+    private static int vaOf(int index) {
+        return index % PTES_PER_MM;
     }
 }

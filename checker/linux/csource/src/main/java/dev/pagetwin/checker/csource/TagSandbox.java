@@ -2,6 +2,7 @@ package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.coverage.Substitution;
+import dev.pagetwin.checker.csource.wasm.ForwardingMemory;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import dev.pagetwin.impl.Geometry;
@@ -20,18 +21,11 @@ import run.endive.runtime.Memory;
  * The WebAssembly sandbox in which {@link TagCalls} runs the user's C code for MTE tags, such as the hook {@code
  * arch_prepare_to_swap}.
  *
- * <p>This class implements the kernel functions that the C code calls. WebAssembly calls them <em>imports</em>. It
- * handles memory, locks and warnings itself. {@link HookFolio} answers questions about the folio that is being saved or
- * restored, and {@link PageTagsForC} gives access to the tags of pages.
+ * <p>The C code calls kernel functions, for example to allocate memory or to test a page flag. WebAssembly calls such
+ * outside functions <em>imports</em>. {@link #importHandlers} connects each import to the Java code that implements it.
  *
- * <p>At the end of each call, this class takes a snapshot of the C state. A search uses snapshots to return to earlier
- * states.
- *
- * <p>Most calls are steps of the simulated kernel. But the checker also makes <em>its own calls</em>, on scratch pages
- * outside the model. It calls the restore hook to read a swap slot's saved tags, and the save hook to set them.
- *
- * <p>Where this class skips a check or does the C code's work, it records a {@link Substitution}. The report then says
- * what was not tested.
+ * <p>When a hook returns, this class takes a snapshot of the C state. A search for bugs uses the snapshots to return to
+ * earlier states.
  */
 final class TagSandbox {
     /** Heap bytes for whatever the C code allocates besides saved tags. */
@@ -42,6 +36,8 @@ final class TagSandbox {
 
     private final HookFolio hookFolio;
     private final PageTagsForC pageTags;
+    private final PageFlagsForC pageFlags;
+    private final AllocationFailures allocationFailures;
     private final WasmInstance instance;
     private final Heap heap;
     private final LocksInC locks;
@@ -49,20 +45,16 @@ final class TagSandbox {
     /** The C functions that have been looked up so far, by name. */
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
 
-    /**
-     * The C state after the latest call that may have changed it. That state is the heap, and the <em>lock orders</em>:
-     * which lock has been taken while which other lock was held, as lockdep records it.
-     */
+    /** The C state after the latest hook: the globals, the heap, and the orders in which locks have been taken. */
     private long[] snapshot = LocksInC.SNAPSHOT_AT_BOOT;
-
-    /** Whether an allocation was made to fail during the current call. The C code may then warn once. */
-    private boolean expectsWarning;
 
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
     TagSandbox(SourceCompiler compiler, ArchEnv env, HookFolio hookFolio, PageTagsForC pageTags) {
         this.env = env;
         this.hookFolio = hookFolio;
         this.pageTags = pageTags;
+        this.pageFlags = new PageFlagsForC(env, hookFolio);
+        this.allocationFailures = new AllocationFailures(env, hookFolio);
         int heapBytes = heapBytes(env.geometry());
         this.instance = compiler.newSandbox(
                 defines(PageTagsForC.fullPageTagBytes(env.geometry())),
@@ -97,11 +89,11 @@ final class TagSandbox {
     // ---- calls into C, and snapshots
 
     long call(String function, long... arguments) {
-        expectsWarning = false;
+        allocationFailures.beginCall();
         return exports.computeIfAbsent(function, instance::export).call(arguments);
     }
 
-    /** Runs the checker's own calls. They do not count for coverage, and their changes to the heap are undone. */
+    /** Runs calls that only inspect the C state. They do not count for coverage, and their writes are undone. */
     void runAndUndo(Runnable calls) {
         heap.rollBack(() -> instance.inspect(calls));
     }
@@ -136,7 +128,7 @@ final class TagSandbox {
 
     // ---- calls from C
 
-    /** The imports that the Java host implements. */
+    /** The names of the imports in {@link #importHandlers}. */
     static Set<String> knownImports() {
         return Set.of(
                 "alloc",
@@ -162,39 +154,13 @@ final class TagSandbox {
                 "__ubsan_handle_type_mismatch_v1_abort");
     }
 
+    /** The handler of each import, by its name. A handler gets the C arguments as an array. */
     private Map<String, WasmInstance.ImportHandler> importHandlers() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
-        handlers.put("alloc", args -> alloc((int) args[0], /* mayFail= */ args[1] != 0));
-        handlers.put("free", returningVoid(args -> free((int) args[0])));
-        handlers.put("node_fails", args -> xarrayNodeAllocationFails() ? 1 : 0);
-        handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]) ? 1 : 0);
-        handlers.put("unlock", returningVoid(args -> locks.unlock((int) args[0], (int) args[1])));
-        // test_and_set_bit calls this. An atomic operation never sees stale flags, so the model treats it like a lock.
-        handlers.put("own_lock", returningVoid(args -> env.ownLockTaken()));
-        handlers.put("warn", returningVoid(args -> warn((int) args[0])));
-        // pagetwin's C wrapper around a hook calls this when the hook has returned.
-        handlers.put("done", returningVoid(args -> endHook()));
-        // A failed assertion.
-        handlers.put("wrong", args -> {
-            throw trapWithMessageAt((int) args[0]);
-        });
-        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
-        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
-            throw new Trap("NULL pointer dereference");
-        });
-
-        // The first argument of all the following functions is a PFN.
-        handlers.put("swap_entry", args -> hookFolio.swapEntryOf((int) args[0]));
-        handlers.put("folio_head", args -> hookFolio.folioHeadOf((int) args[0]));
-        handlers.put("folio_nr_pages", args -> hookFolio.folioPagesOf((int) args[0]));
-        handlers.put("page_flag", args -> hookFolio.testPageFlag((int) args[0], (int) args[1]) ? 1 : 0);
-        handlers.put("try_lock", args -> pageTags.tryLock((int) args[0]) ? 1 : 0);
-        handlers.put("set_tagged", returningVoid(args -> pageTags.setTagged((int) args[0])));
-        handlers.put("flag_after_restore", returningVoid(args -> setTaggedAfterRestore((int) args[0])));
-        handlers.put("read_tags", returningVoid(args -> pageTags.readTags(memory(), (int) args[0], (int) args[1])));
-        handlers.put("write_tags", returningVoid(args -> pageTags.writeTags(memory(), (int) args[0], (int) args[1])));
-        handlers.put("zero_tags", returningVoid(args -> pageTags.zeroTags((int) args[0])));
-        handlers.put("copy_tags", returningVoid(args -> env.copyTags(Ids.pfn((int) args[0]), Ids.pfn((int) args[1]))));
+        addMemoryHandlers(handlers);
+        addLockHandlers(handlers);
+        addPageHandlers(handlers);
+        addCheckHandlers(handlers);
         return handlers;
     }
 
@@ -206,14 +172,17 @@ final class TagSandbox {
         };
     }
 
+    // ---- imports for memory
+
+    private void addMemoryHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
+        handlers.put("alloc", args -> alloc((int) args[0], /* mayFail= */ args[1] != 0));
+        handlers.put("free", returningVoid(args -> free((int) args[0])));
+        handlers.put("node_fails", args -> allocationFailures.failsXarrayNode() ? 1 : 0);
+    }
+
     /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
-        // Failures are injected only while tags are being saved. Tell the report about any other allocation that could
-        // fail.
-        if (mayFail && !hookFolio.isBeingSaved()) {
-            hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
-        }
-        if (mayFail && injectAllocationFailure()) {
+        if (mayFail && allocationFailures.failsAllocation()) {
             return Heap.NULL;
         }
         int address = heap.alloc(bytes);
@@ -223,31 +192,21 @@ final class TagSandbox {
         return address;
     }
 
-    /** Decides whether an XArray gets no memory for a new node. Failures are injected only during a save. */
-    private boolean xarrayNodeAllocationFails() {
-        if (!hookFolio.isBeingSaved()) {
-            hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
-            return false;
-        }
-        return injectAllocationFailure();
-    }
-
-    /** Asks the model whether to inject an allocation failure. A save that is the checker's own call never fails. */
-    private boolean injectAllocationFailure() {
-        if (hookFolio.isFillPage()) { // the scratch page that the checker saves
-            return false;
-        }
-        boolean fails = !env.allocTagBuffer();
-        expectsWarning |= fails;
-        return fails;
-    }
-
     private void free(int address) {
         int bytes = heap.free(address);
-        // Forget the locks in the freed block, unless the checker is only reading tags and will undo this call.
+        // An inspection will be undone, so the block and its locks will come back.
         if (!instance.isInspecting()) {
             locks.forgetLocksIn(address, bytes);
         }
+    }
+
+    // ---- imports for locks
+
+    private void addLockHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
+        handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]) ? 1 : 0);
+        handlers.put("unlock", returningVoid(args -> locks.unlock((int) args[0], (int) args[1])));
+        // test_and_set_bit calls this. An atomic operation never sees stale flags, so the model treats it like a lock.
+        handlers.put("own_lock", returningVoid(args -> env.ownLockTaken()));
     }
 
     /** Takes a lock, and checks for deadlock. Returns false if a trylock fails. */
@@ -259,29 +218,63 @@ final class TagSandbox {
         return locks.lock(address, modeBits, callSite, instance.isInspecting());
     }
 
-    /** Linux warns on purpose when it cannot store tags. Any other warning is a failure. */
+    // ---- imports for pages
+
+    /** The first argument of each of these imports is a PFN. */
+    private void addPageHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
+        handlers.put("swap_entry", args -> hookFolio.swapEntryOf((int) args[0]));
+        handlers.put("folio_head", args -> hookFolio.folioHeadOf((int) args[0]));
+        handlers.put("folio_nr_pages", args -> hookFolio.folioPagesOf((int) args[0]));
+        handlers.put("page_flag", args -> pageFlags.testPageFlag((int) args[0], (int) args[1]) ? 1 : 0);
+        handlers.put("try_lock", args -> pageTags.tryLock((int) args[0]) ? 1 : 0);
+        handlers.put("set_tagged", returningVoid(args -> pageTags.setTagged((int) args[0])));
+        handlers.put("flag_after_restore", returningVoid(args -> setTaggedAfterRestore((int) args[0])));
+        handlers.put("read_tags", returningVoid(args -> pageTags.readTags(memory(), (int) args[0], (int) args[1])));
+        handlers.put("write_tags", returningVoid(args -> pageTags.writeTags(memory(), (int) args[0], (int) args[1])));
+        handlers.put("zero_tags", returningVoid(args -> pageTags.zeroTags((int) args[0])));
+        handlers.put("copy_tags", returningVoid(args -> env.copyTags(Ids.pfn((int) args[0]), Ids.pfn((int) args[1]))));
+    }
+
+    /**
+     * Sets {@code PG_mte_tagged} after a restore. Up to Linux 6.2, {@code mte_restore_tags} leaves this to its caller.
+     * The test report notes that pagetwin has set the flag, and not the user's code.
+     */
+    private void setTaggedAfterRestore(int pfn) {
+        hookFolio.recordSubstitution(Substitution.FLAG_AFTER_RESTORE);
+        pageTags.setTagged(pfn);
+    }
+
+    // ---- imports that can fail the test
+
+    private void addCheckHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
+        handlers.put("warn", returningVoid(args -> warn((int) args[0])));
+        // pagetwin's C wrapper around a hook calls this when the hook has returned.
+        handlers.put("done", returningVoid(args -> endHook()));
+        // A failed assertion.
+        handlers.put("wrong", args -> {
+            throw trapWithMessageAt((int) args[0]);
+        });
+        // clang's -fsanitize=null calls this function when the C code dereferences NULL.
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
+            throw new Trap("NULL pointer dereference");
+        });
+    }
+
+    /** A kernel warning fails the test, unless it follows an injected allocation failure. */
     private void warn(int messageAddress) {
-        if (!expectsWarning) {
+        if (!allocationFailures.tryExcuseWarning()) {
             throw trapWithMessageAt(messageAddress);
         }
-        expectsWarning = false;
-        hookFolio.recordSubstitution(Substitution.EXPECTED_WARNING);
     }
 
     /** Runs the checks at the end of a call. The C frames are still on the stack, so a failure gets a C location. */
     private void endHook() {
         locks.requireNoneHeld();
         pageTags.requireLockedPagesAreTagged();
-        // The checker's own calls on a scratch page need no snapshot.
+        // A scratch page is not in the model. pagetwin passes it only to read or set a slot's saved tags.
         if (!hookFolio.isScratchPage()) {
             takeSnapshot();
         }
-    }
-
-    /** Sets {@code PG_mte_tagged} on behalf of a restore function that leaves this to its caller. */
-    private void setTaggedAfterRestore(int pfn) {
-        hookFolio.recordSubstitution(Substitution.FLAG_AFTER_RESTORE);
-        pageTags.setTagged(pfn);
     }
 
     private Trap trapWithMessageAt(int messageAddress) {
@@ -290,5 +283,63 @@ final class TagSandbox {
 
     private Memory memory() {
         return instance.memory();
+    }
+
+    /**
+     * Decides which allocations of the C code fail. The model injects failures only while tags are being saved. For any
+     * other allocation, the test report notes that its failure was never tested ({@link
+     * Substitution#RELIABLE_ALLOCATION}).
+     */
+    private static final class AllocationFailures {
+        private final ArchEnv env;
+        private final HookFolio hookFolio;
+
+        /** Whether an allocation has failed in the current call, and the C code has not warned about it yet. */
+        private boolean expectsWarning;
+
+        AllocationFailures(ArchEnv env, HookFolio hookFolio) {
+            this.env = env;
+            this.hookFolio = hookFolio;
+        }
+
+        void beginCall() {
+            expectsWarning = false;
+        }
+
+        /** Decides whether an allocation fails. */
+        boolean failsAllocation() {
+            if (!hookFolio.isBeingSaved()) {
+                hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
+            }
+            return modelInjectsFailure();
+        }
+
+        /** Decides whether an XArray gets no memory for a new node. Outside a save, the model is not even asked. */
+        boolean failsXarrayNode() {
+            if (!hookFolio.isBeingSaved()) {
+                hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
+                return false;
+            }
+            return modelInjectsFailure();
+        }
+
+        private boolean modelInjectsFailure() {
+            if (hookFolio.isFillPage()) {
+                return false; // pagetwin is setting a slot's tags from a scratch page, which must succeed
+            }
+            boolean fails = !env.allocTagBuffer();
+            expectsWarning |= fails;
+            return fails;
+        }
+
+        /** Linux warns on purpose when it cannot store tags. So after a failure, this method accepts one warning. */
+        boolean tryExcuseWarning() {
+            if (!expectsWarning) {
+                return false;
+            }
+            expectsWarning = false;
+            hookFolio.recordSubstitution(Substitution.EXPECTED_WARNING);
+            return true;
+        }
     }
 }

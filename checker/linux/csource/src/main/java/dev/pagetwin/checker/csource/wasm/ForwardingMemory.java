@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.csource;
+package dev.pagetwin.checker.csource.wasm;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import run.endive.runtime.ByteArrayMemory;
@@ -16,15 +16,15 @@ import run.endive.wasm.types.MemoryLimits;
  * these words are the model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
-final class ForwardingMemory implements Memory {
+public final class ForwardingMemory implements Memory {
     /** The address at which the forwarded range starts. pagetwin's own C files must use the same address. */
-    static final int FORWARDED_BASE = 0x60000000;
+    public static final int FORWARDED_BASE = 0x60000000;
 
     /** The mask that selects all 64 bits. */
     private static final long WHOLE_WORD = -1;
 
     /** The backing store of the forwarded range. */
-    interface ForwardedWords {
+    public interface ForwardedWords {
         /** Reads a 64-bit word. Index 0 is the word at {@link ForwardingMemory#FORWARDED_BASE}. */
         long read(int index);
 
@@ -35,7 +35,8 @@ final class ForwardingMemory implements Memory {
     private final ByteArrayMemory ram;
     private final ForwardedWords forwardedWords;
 
-    ForwardingMemory(MemoryLimits limits, ForwardedWords forwardedWords) {
+    /** Creates a memory whose ordinary part has the given size limits. */
+    public ForwardingMemory(MemoryLimits limits, ForwardedWords forwardedWords) {
         this.ram = new ByteArrayMemory(limits);
         this.forwardedWords = forwardedWords;
     }

@@ -1,0 +1,183 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.coverage.SourceCoverage;
+import dev.pagetwin.checker.csource.text.CFile;
+import dev.pagetwin.checker.csource.wasm.Clang;
+import dev.pagetwin.checker.csource.wasm.LineProbes;
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compiles the user's kernel C files to WebAssembly object files, one at a time. There is no kernel around them. A
+ * <em>stub header</em> imitates part of the kernel's API, and takes the place of each header that is missing.
+ *
+ * <p>If a whole file does not compile, an <em>excerpt</em> is tried. The excerpt has only the functions that are called
+ * from outside the file, and what they use. For example, {@code kernel/mte.c} needs an excerpt, because the stub header
+ * does not support its code for system registers and ptrace.
+ */
+final class UserFileCompiler {
+    /** The compiler options that catch shifts which overflow wasm32's 32-bit long, and NULL dereferences. */
+    private static final List<String> CHECK_OPTIONS =
+            List.of("-Werror=shift-count-overflow", "-fsanitize=null", "-fno-sanitize-recover=null");
+
+    private final Clang clang;
+    private final Shim shim;
+    private final Path directory;
+    private final UserSources sources;
+    private final IncludeDirectory includeDirectory;
+    private final SourceCoverage coverage;
+
+    /** For each file, the text that was last compiled: the whole file, or its excerpt. */
+    private final Map<Path, String> compiledTexts = new HashMap<>();
+
+    /** The error that made an excerpt necessary, or null if all files have compiled as a whole. */
+    private @Nullable SourceException wholeFileError;
+
+    /**
+     * One file to compile.
+     *
+     * @param source the whole text of the file
+     * @param arguments the compiler's arguments
+     * @param lineProbes inserts the code that records which lines run
+     * @param object the object file to write
+     */
+    private record Job(Path file, String source, List<String> arguments, LineProbes lineProbes, Path object) {}
+
+    UserFileCompiler(Clang clang, Shim shim, Path directory, UserSources sources, SourceCoverage coverage) {
+        this.clang = clang;
+        this.shim = shim;
+        this.directory = directory;
+        this.sources = sources;
+        this.includeDirectory = sources.includeDirectory();
+        this.coverage = coverage;
+    }
+
+    /**
+     * Compiles a whole file or, if that fails, its excerpt.
+     *
+     * @param isFirstBuild false if the files have been built before, with other options
+     */
+    void compile(Path file, List<String> options, LineProbes lineProbes, Path object, boolean isFirstBuild)
+            throws SourceException, IOException {
+        Job job = new Job(file, CFile.textOf(file), argumentsFor(file, options), lineProbes, object);
+        redirectMissingHeaders(file, options);
+        if (isFirstBuild) {
+            recordActiveMacros(job);
+        }
+        try {
+            compileText(job, job.source());
+        } catch (SourceException failure) {
+            compileExcerpt(job, failure);
+        }
+    }
+
+    /** The compiler's arguments for one of the user's files. */
+    private static List<String> argumentsFor(Path file, List<String> options) {
+        List<String> arguments = new ArrayList<>(options);
+        arguments.addAll(CHECK_OPTIONS);
+        arguments.add("-iquote" + file.toAbsolutePath().getParent());
+        return arguments;
+    }
+
+    /** Redirects each missing header to the stub header. */
+    private void redirectMissingHeaders(Path file, List<String> options) throws SourceException, IOException {
+        // Repeat until nothing is missing, because a header may include further missing headers.
+        boolean addedHeader;
+        do {
+            addedHeader = false;
+            for (String header : clang.missingHeaders(file, options, directory)) {
+                addedHeader |= includeDirectory.redirectToStubs(header);
+            }
+        } while (addedHeader);
+    }
+
+    /**
+     * The user may be testing a patch that changes macros or globals. To report on a changed macro, the coverage report
+     * must know which macro definitions are active.
+     */
+    private void recordActiveMacros(Job job) throws SourceException, IOException {
+        boolean patchChangesDefinitions = !coverage.definitions().isEmpty();
+        if (patchChangesDefinitions) {
+            coverage.definitions().addActiveMacros(clang.preprocess(job.file(), job.arguments(), directory));
+        }
+    }
+
+    /** Compiles the excerpt of a file, after the whole file has failed to compile. */
+    private void compileExcerpt(Job job, SourceException failure) throws SourceException, IOException {
+        Path file = job.file();
+        SourceException fileError = markIfStubLimit(failure, job);
+        Set<String> called = sources.calledFromOutside(file);
+        if (called.isEmpty()) {
+            throw fileError;
+        }
+        wholeFileError = fileError;
+        try {
+            compileText(job, sources.parsed(file).excerptWith(called));
+        } catch (SourceException excerptFailure) {
+            // If the whole file failed because of the user's mistake, report that mistake. If it failed because the
+            // stubs lack something, report the excerpt's error instead, which is about the code that we really need.
+            throw fileError.isStubLimit() ? markIfStubLimit(excerptFailure, job) : fileError;
+        }
+        coverage.addBuildNote(file.getFileName() + " does not compile as a whole, so only its hooks were built");
+    }
+
+    /** Marks a compiler error as a "stub limit" if it is not the user's fault, because the stubs lack something. */
+    private SourceException markIfStubLimit(SourceException failure, Job job) throws IOException {
+        return StubLimits.markIfStubLimit(
+                failure, job.file().toString(), job.source(), includeDirectory.stubHeaderText());
+    }
+
+    /** Compiles {@code text}, which is the whole file or its excerpt. */
+    private void compileText(Job job, String text) throws SourceException, IOException {
+        compiledTexts.put(job.file(), text);
+        Path instrumented = writeInstrumented(job.file(), text);
+        if (shim == Shim.ADI) {
+            compileWithoutAssembly(job, instrumented);
+        } else {
+            clang.compile(instrumented, job.file(), job.arguments(), job.lineProbes(), job.object());
+        }
+    }
+
+    /** Writes a copy of the text with added calls, which record for the coverage report that a block has run. */
+    private Path writeInstrumented(Path file, String text) throws IOException {
+        return Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
+    }
+
+    /**
+     * Compiles SPARC's ADI code, whose inline assembly WebAssembly cannot run. The code is first compiled to LLVM IR,
+     * where the assembly is replaced with calls.
+     */
+    private void compileWithoutAssembly(Job job, Path instrumented) throws SourceException, IOException {
+        Path ir = directory.resolve("text.ll");
+        clang.compileToIr(instrumented, job.arguments(), ir);
+        Files.writeString(ir, AsmCalls.rewrite(CFile.textOf(ir)));
+        List<String> irOptions = List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module");
+        clang.compile(ir, job.file(), irOptions, job.lineProbes(), job.object());
+    }
+
+    // ---- explaining errors
+
+    /** The error that made an excerpt necessary, or null if all files have compiled as a whole. */
+    @Nullable SourceException wholeFileError() {
+        return wholeFileError;
+    }
+
+    /** Lists the names that the files use but nothing defines. Call this after {@link #compile} has tried each file. */
+    MissingNames findMissingNames(List<String> options) throws IOException {
+        MissingNameSearch search = new MissingNameSearch(clang, shim, directory, sources);
+        for (Path file : sources.cFiles()) {
+            String text = compiledTexts.getOrDefault(file, "");
+            Path instrumented = writeInstrumented(file, text);
+            search.searchFile(file, text, instrumented, argumentsFor(file, options));
+        }
+        return search.missingNames();
+    }
+}
