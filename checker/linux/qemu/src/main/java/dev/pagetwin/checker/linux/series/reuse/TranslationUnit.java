@@ -17,7 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * function, a prototype or an extern variable is called <em>removable</em>: it is live only if a live declaration
  * mentions its name. All other declarations are always live.
  *
- * <p>Two units with the same live declarations give the same code and data. {@link #requireOnlyMovedSince} makes that comparison.
+ * <p>Two units with the same live declarations give the same code and data. {@link #requireOnlyMovedSince} makes
+ * that comparison.
  *
  * <p>Most C files start with the same headers. These are analysed only once, as a unit of their own. That unit is the
  * <em>prefix</em> of each file's unit.
