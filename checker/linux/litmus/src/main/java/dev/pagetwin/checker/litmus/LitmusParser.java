@@ -5,7 +5,6 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,18 +14,22 @@ import java.util.stream.Collectors;
  * Parses the text of one litmus test, a short program of system calls with assertions, into a {@link Litmus}. Use a new
  * parser for each text.
  *
- * <ol>
- *   <li>The lines are classified by their first word. A line declares a variable ({@code for n in 1..4}), chooses the
- *       kernel's settings ({@code setup}), makes a call, asserts something ({@code require 5:tag=1}), or names
- *       something to print ({@code show 5:faults}). An assertion is called a <em>claim</em>. Something that a call
- *       reports, such as {@code 5:tag}, the tag that call 5 reads, is a <em>fact</em>.
- *   <li>A {@link CaseBuilder} builds one <em>case</em>, a concrete program, for each combination of the variables'
- *       values. So every mistake shows at once, before any kernel is built.
- *   <li>{@link ClaimParser} parses the claims and the {@code show} lines, and checks that they fit the cases.
- *   <li>{@link AnyExpander} replaces each line {@code any N} with every sequence of up to N calls.
- * </ol>
+ * <p>Here is a line of each kind:
  *
- * <p>Each text that is passed to {@code rejectUnless} completes the error message "found WORD, expected ...".
+ * <pre>
+ * for n in 1..4      declares a variable
+ * setup swap=zram    chooses the kernel's settings
+ * mmap len=$n        makes a call
+ * any 2              stands for every sequence of up to 2 calls
+ * require 5:tag=1    a "claim": asserts that call 5 reads the tag 1
+ * show 5:faults      asks to print a "fact", which is something that a call reports
+ * </pre>
+ *
+ * <p>The parser first sorts the lines by kind. Then it builds one <em>case</em>, a concrete program, for each
+ * combination of the variables' values, and parses the claims against these cases. So every mistake shows at once,
+ * before any kernel is built.
+ *
+ * <p>{@code word.rejectUnless(condition, text)} throws the error "found WORD, expected TEXT" if the condition is false.
  */
 final class LitmusParser {
     /**
@@ -35,9 +38,6 @@ final class LitmusParser {
      */
     private static final int MAX_CALLS = 2048;
 
-    /** The index of the values among the words of {@code for NAME in VALUES}. */
-    private static final int FIRST_VALUE_WORD = 3;
-
     private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
     /** The name of the test's file. */
@@ -45,10 +45,8 @@ final class LitmusParser {
     /** Computes symbolic sizes for one page size. An example is {@code 2*cont}, the pages in two contpte blocks. */
     private final Sizes sizes;
 
-    /** The values of each variable. */
-    private final Map<String, List<String>> variables = new LinkedHashMap<>();
-    /** The name of each variable in its {@code for} line, for the error about an unused variable. */
-    private final List<LitmusWord> variableWords = new ArrayList<>();
+    private final LitmusVariables variables;
+
     /** The name of each call: its label, or else its number. */
     private final List<String> labels = new ArrayList<>();
 
@@ -61,12 +59,10 @@ final class LitmusParser {
 
     private List<LitmusWord> setupLine = List.of();
 
-    /** Every combination of values of the variables so far. It starts as one combination, which has no variables. */
-    private List<Map<String, String>> combinations = List.of(Map.of());
-
     LitmusParser(String name, Sizes sizes) {
         this.sizes = sizes;
         this.name = name;
+        this.variables = new LitmusVariables(sizes);
     }
 
     Litmus parse(String text) {
@@ -82,17 +78,15 @@ final class LitmusParser {
         endOfFile.rejectUnless(callLines.size() > anyLines.size(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
-        ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);
+        ClaimParser claimParser = new ClaimParser(variables.valuesByName(), labels, anyLines.keySet(), cases, sizes);
         List<Claim> claims = claimLines.stream()
                 .map(line -> claimParser.parse(line.kind, line.words))
                 .toList();
         List<Fact> shown = showWords.stream()
                 .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
-        // Tell each case which facts it must report: the facts of show lines, and the facts that its claims mention.
         List<Litmus.Case> casesWithFacts = cases.stream()
-                .map(testCase ->
-                        testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimedFacts(testCase, claims))))
+                .map(testCase -> withFactsToReport(testCase, shown, claims))
                 .toList();
         return new Litmus(
                 name,
@@ -114,12 +108,13 @@ final class LitmusParser {
         return texts;
     }
 
-    /** The facts, such as {@code 5:tag}, that are mentioned by the claims which apply to a case. */
-    private static List<Fact> claimedFacts(Litmus.Case testCase, List<Claim> claims) {
-        return claims.stream()
+    /** Tells a case which facts it must report: the facts of {@code show} lines, and those that its claims mention. */
+    private static Litmus.Case withFactsToReport(Litmus.Case testCase, List<Fact> shown, List<Claim> claims) {
+        List<Fact> claimed = claims.stream()
                 .filter(claim -> claim.appliesTo(testCase))
                 .flatMap(claim -> claim.facts().stream())
                 .toList();
+        return testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimed));
     }
 
     /** The question that the test asks, which is the first paragraph of the comment at the top of the file. */
@@ -140,7 +135,7 @@ final class LitmusParser {
             LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(words.size() > 1, "CALL:FACT such as 5:faults");
             showWords.addAll(words.subList(1, words.size()));
         } else if (first.text().equals("for")) {
-            addVariable(words);
+            variables.declare(words);
         } else if (first.text().equals(CallType.SETUP.text())) {
             if (!setupLine.isEmpty() || !callLines.isEmpty()) {
                 throw first.mistake("setup must come once, before the calls");
@@ -183,56 +178,15 @@ final class LitmusParser {
         callLines.add(List.of(line.withTextAt(/* offset= */ 0, AnyExpander.PLACEHOLDER.text())));
     }
 
-    /** Adds a line {@code for NAME in VALUES}. */
-    private void addVariable(List<LitmusWord> words) {
-        LitmusWord variable = LitmusWord.wordOrEndOfLine(words, 1);
-        variable.rejectUnless(
-                variable.text().matches("[A-Za-z]\\w*") && !variables.containsKey(variable.text()),
-                "a new name, as in for n in 1..4");
-        LitmusWord in = LitmusWord.wordOrEndOfLine(words, 2);
-        in.rejectUnless(in.text().equals("in"), "in");
-
-        // The rest of the line has the values. If they are missing, the error below points to the end of the line.
-        LitmusWord valueList = words.size() > FIRST_VALUE_WORD
-                ? LitmusWord.join(words.subList(FIRST_VALUE_WORD, words.size()))
-                : LitmusWord.wordOrEndOfLine(words, FIRST_VALUE_WORD);
-        String compactList = valueList.text().replace(", ", ",");
-        // Turn symbolic sizes into numbers, and ranges such as 1..4 into their values.
-        List<String> expanded = valueList.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
-        List<String> values = expanded.stream().distinct().toList();
-        valueList.rejectUnless(
-                (long) combinations.size() * values.size() <= Litmus.MAX_CASES,
-                "at most " + Phrases.count(Litmus.MAX_CASES, "case") + " in all");
-        variables.put(variable.text(), values);
-        variableWords.add(variable);
-        multiplyCombinations(variable.text(), values);
-    }
-
-    /** Extends each combination so far with each value of a new variable. */
-    private void multiplyCombinations(String variable, List<String> values) {
-        List<Map<String, String>> product = new ArrayList<>();
-        for (Map<String, String> earlier : combinations) {
-            for (String value : values) {
-                Map<String, String> combination = new LinkedHashMap<>(earlier);
-                combination.put(variable, value);
-                product.add(combination);
-            }
-        }
-        combinations = product;
-    }
-
     private List<Litmus.Case> buildCases() {
         List<Litmus.Case> cases = new ArrayList<>();
         Set<String> used = new HashSet<>();
-        for (Map<String, String> combination : combinations) {
+        for (Map<String, String> combination : variables.combinations()) {
             CaseBuilder builder = new CaseBuilder(setupLine, callLines, combination, sizes, anyLines.keySet());
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }
-        for (LitmusWord variable : variableWords) {
-            variable.rejectUnless(
-                    used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
-        }
+        variables.rejectUnused(used);
         return cases;
     }
 }

@@ -23,21 +23,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The cases of a litmus test that one kernel or design can run, with messages that tell the user about the other cases.
  *
- * <p>A test has one <em>case</em> for each combination of the values of its variables. The test may also have a line
- * {@code any}, which stands for every possible call. Each case as the user wrote it then gives further cases, with
- * calls inserted at that line. The case as written and these further cases are a <em>family</em>.
- *
- * <p>If the case as written cannot run, its whole family is <em>skipped</em>. If a case with inserted calls cannot run,
- * only that case is <em>left out</em>.
+ * <p>A test has one <em>case</em> for each combination of the values of its variables, such as {@code n=1} and
+ * {@code n=2}. If the test has a line {@code any}, then {@code n=1} gives further cases: one with a fork inserted at
+ * that line, one with an mlock, and so on. The case as written and these further cases are a <em>family</em>.
  *
  * @param test the test with only the runnable cases
- * @param skipped a message for each reason why families are skipped
+ * @param skipped messages about the families in which nothing runs, such as "2 cases skipped: REASON"
  * @param leftOut messages that name the calls that were not tried at the {@code any} line
  */
 public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
     /**
-     * Selects the cases for a page size in bytes. {@code whySkipped} gives the reason why a case cannot run, or null if
-     * it can.
+     * Selects the cases that can run.
+     *
+     * @param pageSize in bytes
+     * @param whySkipped gives the reason why a case cannot run, or null if it can
      */
     public static RunnableCases of(Litmus parsed, int pageSize, Function<Litmus.Case, @Nullable String> whySkipped) {
         Litmus forPageSize;
@@ -54,34 +53,55 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
     }
 
     private static RunnableCases select(Litmus wholeTest, Function<Litmus.Case, @Nullable String> whySkipped) {
+        Obstacles obstacles = new Obstacles();
         List<Litmus.Case> runnable = new ArrayList<>();
-        // The key of a family is a map from each variable to its value.
-        Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
-        Set<Map<String, String>> skippedAsWritten = new HashSet<>();
         for (Litmus.Case testCase : wholeTest.cases()) {
-            // The case as written comes first in its family. If it cannot run, skip the rest of the family too.
-            // Otherwise, "any" could insert an exit before the unsupported call, and that case would PASS without
-            // testing anything.
-            if (skippedAsWritten.contains(testCase.valueByVariable())) {
+            if (obstacles.rulesOutFamilyOf(testCase)) {
                 continue;
             }
             String reason = whySkipped.apply(testCase);
             if (reason == null) {
                 runnable.add(testCase);
-                continue;
-            }
-            reasonByFamily.putIfAbsent(testCase.valueByVariable(), reason);
-            boolean isAsWritten = testCase.anyChoice().chosenCalls().isEmpty();
-            if (isAsWritten) {
-                skippedAsWritten.add(testCase.valueByVariable());
+            } else {
+                obstacles.add(testCase, reason);
             }
         }
-        Litmus test = wholeTest.withRunnableCases(runnable, reasonByFamily.keySet());
-        // A family counts as skipped only if none of its cases runs.
-        runnable.forEach(testCase -> reasonByFamily.remove(testCase.valueByVariable()));
-        List<String> skipped = describeSkippedFamilies(reasonByFamily.values());
-        return new RunnableCases(
-                test, skipped, test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of());
+        Litmus test = wholeTest.withRunnableCases(runnable, obstacles.affectedFamilies());
+        List<String> skipped = describeSkippedFamilies(obstacles.reasonsOfFamiliesWithout(runnable));
+        List<String> leftOut = test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of();
+        return new RunnableCases(test, skipped, leftOut);
+    }
+
+    /** Remembers why cases cannot run. A family is identified by the values of its variables. */
+    private static final class Obstacles {
+        private final Map<Map<String, String>, String> firstReasonByFamily = new HashMap<>();
+        private final Set<Map<String, String>> familiesRuledOut = new HashSet<>();
+
+        void add(Litmus.Case testCase, String reason) {
+            firstReasonByFamily.putIfAbsent(testCase.valueByVariable(), reason);
+            // The case as written comes first. If it cannot run, skip its whole family. Otherwise "any" could insert
+            // an exit before the unsupported call, and that case would PASS without testing anything.
+            boolean isAsWritten = testCase.anyChoice().chosenCalls().isEmpty();
+            if (isAsWritten) {
+                familiesRuledOut.add(testCase.valueByVariable());
+            }
+        }
+
+        boolean rulesOutFamilyOf(Litmus.Case testCase) {
+            return familiesRuledOut.contains(testCase.valueByVariable());
+        }
+
+        /** The families in which at least one case cannot run. */
+        Set<Map<String, String>> affectedFamilies() {
+            return firstReasonByFamily.keySet();
+        }
+
+        /** One reason for each family that has no runnable case at all. */
+        Collection<String> reasonsOfFamiliesWithout(List<Litmus.Case> runnable) {
+            Map<Map<String, String>, String> reasons = new HashMap<>(firstReasonByFamily);
+            runnable.forEach(testCase -> reasons.remove(testCase.valueByVariable()));
+            return reasons.values();
+        }
     }
 
     /** One message for each distinct reason, with the number of families that are skipped for that reason. */
@@ -113,41 +133,45 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return Phrases.count(cases, "case") + " skipped: " + reason;
     }
 
-    /**
-     * Returns up to two messages about the calls that were not tried at the {@code any} line. The first names the calls
-     * that this kernel or design cannot run. The second names the types of call that no case has inserted, because they
-     * do not apply in the state at that line.
-     */
+    /** Up to two messages about the calls that were not tried at the {@code any} line. */
     private static List<String> describeLeftOut(List<Litmus.Case> allCases, List<Litmus.Case> runnable) {
-        Set<Call> callsRun = chosenCalls(runnable);
+        List<String> messages = new ArrayList<>();
+        if (runnable.size() < allCases.size()) {
+            Set<String> calls = namesOfCallsThatCannotRun(allCases, runnable);
+            messages.add(
+                    "any left out " + Phrases.count(allCases.size() - runnable.size(), "case") + " that cannot run here"
+                            + (calls.isEmpty() ? "" : ": " + String.join(", ", calls)));
+        }
+        messages.add("any left out what does not apply at its line: "
+                + typesNeverInserted(allCases).stream().map(CallType::text).collect(Collectors.joining(", ")));
+        return messages;
+    }
+
+    /** Names the calls that some case inserts, but no runnable case. */
+    private static Set<String> namesOfCallsThatCannotRun(List<Litmus.Case> allCases, List<Litmus.Case> runnable) {
+        Set<Call> callsRun = insertedCalls(runnable);
         Set<CallType> typesRun = callsRun.stream().map(Call::type).collect(Collectors.toSet());
-        // Start with all types that "any" can insert. The loop removes the types that some case has inserted.
-        Set<CallType> typesNeverChosen = EnumSet.allOf(CallType.class);
-        typesNeverChosen.removeAll(AnyCalls.TYPES_NEVER_TRIED);
-        Set<String> callsThatCannotRun = new LinkedHashSet<>();
-        for (Call call : chosenCalls(allCases)) {
-            typesNeverChosen.remove(call.type());
+        Set<String> names = new LinkedHashSet<>();
+        for (Call call : insertedCalls(allCases)) {
             if (!callsRun.contains(call)) {
                 // If other calls of the type have run, name the arguments too. Otherwise the type is enough.
-                callsThatCannotRun.add(
-                        typesRun.contains(call.type())
-                                ? AnyChoice.text(call)
-                                : call.type().text());
+                boolean needsArguments = typesRun.contains(call.type());
+                names.add(needsArguments ? AnyChoice.text(call) : call.type().text());
             }
         }
-        List<String> statements = new ArrayList<>();
-        if (runnable.size() < allCases.size()) {
-            statements.add(
-                    "any left out " + Phrases.count(allCases.size() - runnable.size(), "case") + " that cannot run here"
-                            + (callsThatCannotRun.isEmpty() ? "" : ": " + String.join(", ", callsThatCannotRun)));
-        }
-        statements.add("any left out what does not apply at its line: "
-                + typesNeverChosen.stream().map(CallType::text).collect(Collectors.joining(", ")));
-        return statements;
+        return names;
+    }
+
+    /** The types of call that {@code any} can insert in general, but that do not apply in the state at its line. */
+    private static Set<CallType> typesNeverInserted(List<Litmus.Case> allCases) {
+        Set<CallType> types = EnumSet.allOf(CallType.class);
+        types.removeAll(AnyCalls.TYPES_NEVER_TRIED);
+        insertedCalls(allCases).forEach(call -> types.remove(call.type()));
+        return types;
     }
 
     /** The calls that these cases insert at the {@code any} line. */
-    private static Set<Call> chosenCalls(List<Litmus.Case> cases) {
+    private static Set<Call> insertedCalls(List<Litmus.Case> cases) {
         Set<Call> calls = new LinkedHashSet<>();
         cases.forEach(testCase -> calls.addAll(testCase.anyChoice().chosenCalls()));
         return calls;

@@ -7,7 +7,6 @@ import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.RunOutcome;
-import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -15,7 +14,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,14 +24,8 @@ import java.util.stream.Collectors;
  * The runs of a litmus test on one design, as a {@link Column} of the table that shows the test's outcomes. A design is
  * a Java implementation that runs on pagetwin's model, as opposed to a real kernel.
  *
- * <p>A test expands to <em>cases</em>, each with one program. For example, a line {@code any} in a test stands for
- * every possible call, and gives one case for each. A case has one <em>run</em> for each path that Linux could take.
+ * <p>A <em>case</em> is one concrete program of the test, and has one <em>run</em> for each path that Linux could take.
  * The <em>outcome</em> of a run consists of <em>facts</em>, named values such as {@code tag=5}.
- *
- * <p>{@link DesignResults} runs the cases, and gives a {@link CaseResult} for each. This class converts each result to
- * a {@link CaseRuns}, which is the form that the table needs. A test can state in {@code assume} lines which outcomes
- * it is about, and the runs with other outcomes are left out. {@link DesignVerdict} then judges the column, and
- * {@link DesignNotes} describes it.
  */
 public final class DesignColumn implements Column {
     /**
@@ -42,90 +34,35 @@ public final class DesignColumn implements Column {
      */
     public static final int PAGE_SIZE = 4096;
 
+    /** All runs of all cases. */
     private final DesignResults results;
 
-    /**
-     * The runs that the table shows, by the case's key. Runs that break an {@code assume} line are left out.
-     */
-    private final Map<Object, CaseRuns> tableRunsByCase = new HashMap<>();
+    /** The runs that the table shows. A test's {@code assume} lines can leave some out. */
+    private final RunsInTable runsInTable;
+
     /** Tells whether the user has interrupted the command. */
     private final Stop stop;
 
-    private long runsInTable;
-    private long runsLeftOutByAssume;
-
     private DesignColumn(DesignResults results, Stop stop) {
         this.results = results;
+        this.runsInTable = RunsInTable.of(results);
         this.stop = stop;
     }
 
     /** Runs every case of a test, and fills the column. */
     public static DesignColumn run(Litmus test, Design design, Compare compare, Progress progress, Stop stop) {
-        DesignColumn column = new DesignColumn(DesignResults.run(test, design, compare, progress, stop), stop);
-        Litmus.families(column.test().cases()).forEach(column::addFamilyToTable);
-        return column;
-    }
-
-    /**
-     * Copies the results of a family into the table. A family is a set of cases that differ only in the calls chosen
-     * for {@code any}. Runs that break an {@code assume} line are left out. But if every run breaks such a line, all
-     * runs are kept, so that the table shows why the test is inconclusive.
-     */
-    private void addFamilyToTable(List<Litmus.Case> family) {
-        Litmus test = test();
-        boolean appliesAssumptions = someRunMeetsAssumptions(family);
-        for (Litmus.Case testCase : family) {
-            CaseResult result = results.resultOf(testCase);
-            CaseRuns inTable = runsOf(testCase);
-            // A real kernel may run a case with added or reordered calls. The model runs it exactly as written.
-            Variant variant = Variant.exactly(testCase.program());
-            result.outcomes().forEach((rawOutcome, runsWithOutcome) -> {
-                // The calls inserted for "any" have shifted the later calls. Restore the numbers of the test's file.
-                RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(rawOutcome);
-                int count = runsWithOutcome.count();
-                if (appliesAssumptions && test.breaksAssumption(testCase, outcome)) {
-                    runsLeftOutByAssume += count;
-                } else {
-                    String release = runsWithOutcome.release();
-                    inTable.add(outcome, new CaseRuns.Tally(variant, testCase.program(), count, release));
-                    runsInTable += count;
-                }
-            });
-            String reasons = result.failures().stream()
-                    .map(DesignFailure::reasonOf)
-                    .distinct()
-                    .collect(Collectors.joining(", or "));
-            inTable.addFailures(reasons, result.failedRuns());
-            if (result.incomplete() != null || result.failedRuns() > 0) {
-                inTable.markIncomplete();
-            }
-        }
-    }
-
-    /** Whether at least one run of a family meets the test's {@code assume} lines. */
-    private boolean someRunMeetsAssumptions(List<Litmus.Case> family) {
-        Litmus test = test();
-        return family.stream()
-                .anyMatch(testCase ->
-                        outcomesOf(testCase).stream().anyMatch(outcome -> !test.breaksAssumption(testCase, outcome)));
-    }
-
-    /** All outcomes of a case, including the outcomes that break an {@code assume} line. */
-    private List<RunOutcome> outcomesOf(Litmus.Case testCase) {
-        return results.resultOf(testCase).outcomes().keySet().stream()
-                .map(testCase.anyChoice()::renumberedAsInFile)
-                .toList();
+        return new DesignColumn(DesignResults.run(test, design, compare, progress, stop), stop);
     }
 
     /**
      * Returns the outcomes that the model allows for a case on a Linux release such as {@code 6.12}. The test's
-     * {@code assume} lines are ignored.
+     * {@code assume} lines are ignored. If some runs are missing or have failed, the outcomes are not known, and the
+     * list is empty.
      */
     public List<RunOutcome> allowed(Litmus.Case testCase, String release) {
         List<RunOutcome> allowed = new ArrayList<>();
         boolean hasResult = results.resultsByCase().containsKey(testCase.key());
         if (!hasResult || !isComplete(testCase)) {
-            // Some runs are missing or have failed, so the full set of outcomes is unknown. The list stays empty.
             return allowed;
         }
         // If the model does not know this release, allow every outcome that occurs on some known release.
@@ -173,7 +110,7 @@ public final class DesignColumn implements Column {
 
     @Override
     public CaseRuns runsOf(Litmus.Case testCase) {
-        return tableRunsByCase.computeIfAbsent(testCase.key(), key -> new CaseRuns());
+        return runsInTable.runsOf(testCase);
     }
 
     @Override
@@ -222,15 +159,9 @@ public final class DesignColumn implements Column {
         Litmus test = test();
         List<Litmus.Case> shown = test.cases().stream()
                 .filter(chosen)
-                .filter(testCase -> !isLeftOutByAssume(testCase))
+                .filter(testCase -> !runsInTable.isLeftOutByAssume(testCase))
                 .toList();
         return new OutcomeTable<>(test.withCases(shown), this, /* base= */ null);
-    }
-
-    /** Whether the test's assumptions have removed all runs of a case. */
-    private boolean isLeftOutByAssume(Litmus.Case testCase) {
-        return !runsOf(testCase).hasRun()
-                && !results.resultOf(testCase).outcomes().isEmpty();
     }
 
     /** For each distinct reason why runs have failed, the shortest failure. */
@@ -251,17 +182,15 @@ public final class DesignColumn implements Column {
 
     /** The number of cases in which some run has failed a check. */
     long failedCases() {
-        return tableRunsByCase.values().stream()
-                .filter(runs -> runs.failedRuns() > 0)
-                .count();
+        return runsInTable.failedCases();
     }
 
     long runsInTable() {
-        return runsInTable;
+        return runsInTable.runsShown();
     }
 
     long runsLeftOutByAssume() {
-        return runsLeftOutByAssume;
+        return runsInTable.runsLeftOutByAssume();
     }
 
     boolean isInterrupted() {

@@ -19,6 +19,7 @@ import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides whether a litmus test has passed on one design, for {@link LitmusDesigns}. It gives a result for each claim
@@ -86,12 +87,7 @@ public record DesignVerdict(DesignColumn column) {
 
     /** Collects the reasons why the model's answer may be incomplete: runs that were not made, and unknown facts. */
     private LitmusEvidence.ModelLimits modelLimits() {
-        String firstReasonForMissingRuns = null;
-        for (CaseResult result : column.results().resultsByCase().values()) {
-            if (firstReasonForMissingRuns == null) {
-                firstReasonForMissingRuns = result.incomplete(); // null if all runs of the case were made
-            }
-        }
+        String firstReasonForMissingRuns = firstReasonForMissingRuns();
         // A fact can be unknown for two reasons. Either the model does not have the fact at all, or a limit (a known
         // difference from Linux) has hidden its value. Keep only the first kind.
         List<String> factsMissingFromModel = unknownFacts().stream()
@@ -100,6 +96,17 @@ public record DesignVerdict(DesignColumn column) {
                         column.modelLimitsHiding(name, column.test().cases()).isEmpty())
                 .toList();
         return new LitmusEvidence.ModelLimits(firstReasonForMissingRuns, factsMissingFromModel, caveats());
+    }
+
+    /** Why some runs were not made, for the first case that lacks any. Null if all runs were made. */
+    private @Nullable String firstReasonForMissingRuns() {
+        for (CaseResult result : column.results().resultsByCase().values()) {
+            String reason = result.incomplete();
+            if (reason != null) {
+                return reason;
+            }
+        }
+        return null;
     }
 
     /** Short phrases for the command's summary line, which say what these runs have left untested. */

@@ -16,6 +16,7 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -51,39 +52,56 @@ final class CgroupReclaimPlans {
     private CgroupReclaimPlans() {}
 
     /**
-     * Makes three passes over all folios, since a folio may need three visits: the first ends its lazyfree state, the
-     * second writes it, and the third frees it.
+     * The plan of the whole write.
      *
      * @param requestedPages the amount to reclaim
      * @param microseconds the extra time for which the call may keep trying
      */
     static Plan reclaimAll(int requestedPages, int microseconds, FolioSizes sizes) {
         int executorPages = sizes.hasSmallerOrders() ? EXECUTOR_PAGES_WITH_LARGE_FOLIOS : EXECUTOR_PAGES;
-        return withState(start -> {
+        return withState(m -> {
             // The pages of the test that can be reclaimed. A soft-offlined page does not count.
-            int testPages = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
+            int testPages = m.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
+            boolean asksForTooFewPages = requestedPages < testPages;
             boolean mayEndEarly =
                     requestedPages < testPages + executorPages || microseconds < MICROSECONDS_FOR_ALL_PAGES;
-            // A reclaim that ends early may miss any mapped folio.
-            List<Pfn> missable = start.folios().keys().stream()
-                    .filter(folio -> mayEndEarly && start.mappingsOfFolio(folio) > 0)
-                    .toList();
-            // With too many such folios, the plan reclaims them all. It then records a "model limit", which means that
-            // Linux may differ, and that the affected values are reported as unknown.
-            boolean hasTooManyMissable = missable.size() > MAX_MISSABLE_FOLIOS;
-            Plan pass = passOverAllFolios(hasTooManyMissable ? List.of() : missable);
-            Plan needsLruOrder = unsupported("the order of the LRU lists, for a reclaim of only some pages");
-            return sequence(
-                    // Give up if the request is too small to reclaim all pages of the test.
-                    usuallyIf(m -> testPages > requestedPages, needsLruOrder),
-                    hasTooManyMissable ? recordModelLimit(PlanLimit.SHORT_RECLAIM) : DO_NOTHING,
-                    forEach(m -> m.folios().keys(), folio -> splitIfPartlyMapped(folio, mayEndEarly)),
-                    ifPossible(letFoliosCompeteForSingleSlot()),
-                    pass,
-                    forEach(m -> m.folios().keys(), CgroupReclaimPlans::splitIfPartlyDiscarded),
-                    pass,
-                    pass);
+            return reclaimInThreePasses(m, asksForTooFewPages, mayEndEarly);
         });
+    }
+
+    /**
+     * A folio may need three visits: the first ends its lazyfree state, the second writes it, and the third frees it.
+     *
+     * @param start the state in which the call begins
+     * @param asksForTooFewPages whether the request is too small for all pages of the test. The model then gives up
+     */
+    private static Plan reclaimInThreePasses(Machine start, boolean asksForTooFewPages, boolean mayEndEarly) {
+        List<Pfn> missable = mayEndEarly ? mappedFolios(start) : List.of();
+        // With too many missable folios, the plan misses none. It then records a "model limit", which means that Linux
+        // may differ, and that the affected values are reported as unknown.
+        boolean hasTooManyMissable = missable.size() > MAX_MISSABLE_FOLIOS;
+        Plan pass = passOverAllFolios(hasTooManyMissable ? List.of() : missable);
+        Plan giveUp = unsupported("the order of the LRU lists, for a reclaim of only some pages");
+        return sequence(
+                usuallyIf(m -> asksForTooFewPages, giveUp),
+                hasTooManyMissable ? recordModelLimit(PlanLimit.SHORT_RECLAIM) : DO_NOTHING,
+                forEachFolio(folio -> splitIfPartlyMapped(folio, mayEndEarly)),
+                ifPossible(letFoliosCompeteForSingleSlot()),
+                pass,
+                forEachFolio(CgroupReclaimPlans::splitIfPartlyDiscarded),
+                pass,
+                pass);
+    }
+
+    private static List<Pfn> mappedFolios(Machine m) {
+        return m.folios().keys().stream()
+                .filter(folio -> m.mappingsOfFolio(folio) > 0)
+                .toList();
+    }
+
+    /** Runs a plan for each folio that exists when this point is reached. */
+    private static Plan forEachFolio(Function<Pfn, Plan> plan) {
+        return forEach(m -> m.folios().keys(), plan);
     }
 
     /**
@@ -103,12 +121,13 @@ final class CgroupReclaimPlans {
         });
     }
 
-    /** Makes one visit to each folio that is not mlocked. The {@code missable} folios may also be left out. */
+    /** Makes one visit to each folio that is not mlocked. The {@code missable} folios may also be missed. */
     private static Plan passOverAllFolios(List<Pfn> missable) {
-        return forEach(m -> m.folios().keys(), folio -> {
+        return forEachFolio(folio -> {
             Plan visit = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), ReclaimPlans.reclaim(folio));
-            Predicate<Machine> mayBeLeftOut = m -> missable.contains(folio) || isMappedShmemWhileSwapIsFull(m, folio);
-            return when(mayBeLeftOut, either(visit, DO_NOTHING), visit);
+            Predicate<Machine> mayBeMissed = m -> missable.contains(folio) || isMappedShmemWhileSwapIsFull(m, folio);
+            Plan visitOrMiss = either(visit, DO_NOTHING);
+            return when(mayBeMissed, visitOrMiss, /* otherwise= */ visit);
         });
     }
 
@@ -148,7 +167,7 @@ final class CgroupReclaimPlans {
         Predicate<Machine> mayStayWhole =
                 m -> mayEndEarly || m.folio(folio).cached() || m.folio(folio).lazyFree();
         Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, /* order= */ 0));
-        // Where the folio may stay whole, explore both the split and no split.
-        return when(isPartlyMapped.and(mayStayWhole), either(split, DO_NOTHING), split);
+        Plan splitOrStayWhole = either(split, DO_NOTHING);
+        return when(isPartlyMapped.and(mayStayWhole), splitOrStayWhole, /* otherwise= */ split);
     }
 }

@@ -111,6 +111,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return write ? prot.writable() : prot.readable();
     }
 
+    // ---- the handlers
+
     /** Chooses the handler by the kind of PTE, as {@code handle_pte_fault} does. */
     private Plan handleFault(Machine m, Vma vma) {
         Pte pte = m.mm(mm).ptes().get(va);
@@ -161,25 +163,28 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
 
     /**
      * A write to empty anonymous memory allocates a THP, a large folio or a small page, in that order of preference.
-     * After a failed allocation, a smaller size is tried.
      */
     private Plan writeToEmptyPte() {
         Plan small = Allocation.withFreePage(page -> new Fault(mm, va, /* write= */ true, page), afterFailedAllocation);
-        Plan large = sizes.largestOrderThatCanRun(order -> {
-            Va start = FolioSizes.alignDown(va, order);
-            Plan allocate = Allocation.withFreeFolio(order, page -> new Large.Fault(mm, start, order, page));
-            Plan failAndFallBack =
-                    sequence(runOp(new Large.Fault(mm, start, order, Allocation.FAILED)), ifPossible(small));
-            return orInjectedFailure(allocate, failAndFallBack);
-        });
-        Va pmdStart = FolioSizes.alignDown(va, sizes.largestOrder());
-        // Allocate a THP. After an injected failure, fall back to a large folio, and then to a small page.
-        Plan huge = orInjectedFailure(
-                Allocation.withFreeFolio(sizes.largestOrder(), page -> new Pmd.Fault(mm, pmdStart, page)),
-                sequence(
-                        runOp(new Pmd.Fault(mm, pmdStart, Allocation.FAILED)),
-                        firstThatCanRun(large, small, DO_NOTHING)));
-        return prefer(sizes.hasPmdSize() ? huge : CANNOT_RUN, large, small);
+        Plan large = sizes.largestOrderThatCanRun(order -> faultInLargeFolio(order, /* fallback= */ ifPossible(small)));
+        Plan thp = faultInThp(/* fallback= */ firstThatCanRun(large, small, DO_NOTHING));
+        return prefer(sizes.hasPmdSize() ? thp : CANNOT_RUN, large, small);
+    }
+
+    /** Maps a new large folio with PTEs. If the test makes its allocation fail, {@code fallback} follows. */
+    private Plan faultInLargeFolio(int order, Plan fallback) {
+        Va start = FolioSizes.alignDown(va, order);
+        Plan allocate = Allocation.withFreeFolio(order, page -> new Large.Fault(mm, start, order, page));
+        Plan failToAllocate = runOp(new Large.Fault(mm, start, order, Allocation.FAILED));
+        return orInjectedFailure(allocate, sequence(failToAllocate, fallback));
+    }
+
+    /** Maps a new THP with a PMD. If the test makes its allocation fail, {@code fallback} follows. */
+    private Plan faultInThp(Plan fallback) {
+        Va start = FolioSizes.alignDown(va, sizes.largestOrder());
+        Plan allocate = Allocation.withFreeFolio(sizes.largestOrder(), page -> new Pmd.Fault(mm, start, page));
+        Plan failToAllocate = runOp(new Pmd.Fault(mm, start, Allocation.FAILED));
+        return orInjectedFailure(allocate, sequence(failToAllocate, fallback));
     }
 
     /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */
@@ -193,33 +198,34 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         Plan copy = sequence(
                 Allocation.withFreePage(page -> new Cow.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation),
                 runOpIfPossible(new Cow.Map(mm)));
-        // Reuse the page if possible. Otherwise reuse it as part of a large folio, or else copy it.
-        return firstThatCanRun(runOp(new Cow.Reuse(mm, va)), prefer(runOp(new LargeReuse(mm, va)), copy));
+        Plan reusePage = runOp(new Cow.Reuse(mm, va));
+        Plan reuseAsPartOfLargeFolio = runOp(new LargeReuse(mm, va));
+        return firstThatCanRun(reusePage, prefer(reuseAsPartOfLargeFolio, copy));
     }
 
-    /**
-     * A fault on the shmem file. The page is mapped from the page cache, after it has been allocated or swapped in if
-     * necessary. A read maps the resident neighbours too ({@code do_fault_around}).
-     */
+    // ---- shmem
+
+    /** A fault on the shmem file. A read usually maps the resident neighbours too ({@code do_fault_around}). */
     private Plan faultOnShmem(Offset offset, Vma vma) {
-        Op map = new Shmem.Fault(mm, va, write);
+        Plan mapPage = mapShmemPage(offset);
+        if (write) {
+            return mapPage;
+        }
         Plan mapNeighbours = forEach(
                 m -> faultAroundAddresses(m, offset, vma),
                 page -> runOpIfPossible(new Shmem.Fault(mm, page, /* write= */ false)));
+        return withState(before -> sequence(mapPage, usually(mapNeighbours), dirtyNewPtesOfDirtyFolios(before)));
+    }
+
+    /** Maps the page from the page cache, after it has been allocated or swapped in if necessary. */
+    private Plan mapShmemPage(Offset offset) {
+        Op map = new Shmem.Fault(mm, va, write);
         Plan allocate = Allocation.withFreePage(page -> new Shmem.Add(offset, page), afterFailedAllocation);
         Plan swapIn = new SwapInPlans(mm, va, write, sizes, afterFailedAllocation).shmemFault();
-        // Three cases: the page is in the page cache, the offset is a hole, or the page is in swap.
-        Plan fault = firstThatCanRun(
-                runOp(map), sequence(allocate, runOpIfPossible(map)), sequence(swapIn, runOpIfPossible(map)));
-        if (write) {
-            return fault;
-        }
-        // A read fault usually maps the neighbours too. Afterwards, some of the new PTEs may have to be made dirty.
-        // To find the new PTEs, compare the states before and after the fault.
-        return withState(before -> {
-            Plan dirtyNewPtes = withState(after -> dirtyNewPtesOfDirtyFolios(before, after));
-            return sequence(fault, usually(mapNeighbours), dirtyNewPtes);
-        });
+        Plan ifResident = runOp(map);
+        Plan ifHole = sequence(allocate, runOpIfPossible(map));
+        Plan ifInSwap = sequence(swapIn, runOpIfPossible(map));
+        return firstThatCanRun(ifResident, ifHole, ifInSwap);
     }
 
     /** The addresses that fault-around covers. They lie in the same aligned window and the same VMA as the fault. */
@@ -238,14 +244,24 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return addresses;
     }
 
-    /** In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway. */
-    private Plan dirtyNewPtesOfDirtyFolios(Machine before, Machine after) {
-        List<Va> addresses = newCleanPtes(mm, before, after).stream()
-                .filter(page -> after.folio(after.mm(mm).presentAt(page).page()).dirty())
-                .toList();
-        return addresses.isEmpty()
-                ? DO_NOTHING
-                : onLinux612Or73(/* onLinux612= */ DO_NOTHING, /* onLinux73= */ dirtyPtes(mm, addresses));
+    /**
+     * In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway.
+     *
+     * @param before the state before the fault, which tells which PTEs are new
+     */
+    private Plan dirtyNewPtesOfDirtyFolios(Machine before) {
+        return withState(after -> {
+            List<Va> addresses = newCleanPtes(mm, before, after).stream()
+                    .filter(page -> mapsDirtyFolio(after, page))
+                    .toList();
+            return addresses.isEmpty()
+                    ? DO_NOTHING
+                    : onLinux612Or73(/* onLinux612= */ DO_NOTHING, /* onLinux73= */ dirtyPtes(mm, addresses));
+        });
+    }
+
+    private boolean mapsDirtyFolio(Machine m, Va address) {
+        return m.folio(m.mm(mm).presentAt(address).page()).dirty();
     }
 
     /** The addresses at which a fault has installed a clean, writable PTE. */
@@ -266,22 +282,31 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         return forEach(m -> pages, page -> runOpIfPossible(new DirtyPte(mm, page)));
     }
 
-    /** Makes a shared page exclusive ({@code PG_anon_exclusive}) without making it writable. */
+    // ---- the second entry point
+
+    /**
+     * An unshare fault ({@code FAULT_FLAG_UNSHARE}): makes a shared page exclusive ({@code PG_anon_exclusive}) without
+     * making it writable. The page is reused if possible, or else copied. If neither applies, nothing happens.
+     */
     Plan unshare() {
-        Plan copy = Allocation.withFreePage(
-                page -> new Unshare.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation);
-        Plan dirtyPte = dirtyPtes(mm, List.of(va));
-        // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so for 7.3 explore both.
-        Plan dirtyPteByRelease = onLinux612Or73(dirtyPte, either(dirtyPte, DO_NOTHING));
-        // Map the copy. There is none if the allocation has failed.
-        Plan map = ifPossible(sequence(runOp(new Cow.Map(mm)), dirtyPteByRelease));
+        return firstThatCanRun(runOp(new Unshare.Reuse(mm, va)), unshareByCopying(), DO_NOTHING);
+    }
+
+    private Plan unshareByCopying() {
         // If only this process maps a large folio, Linux 7.3 reuses the page, but the model copies it as 6.12 does.
         Plan noteDifferenceFromLinux = when(
                 this::isSoleOwnerOfLargeFolio,
                 onLinux612Or73(DO_NOTHING, recordModelLimit(PlanLimit.LARGE_FOLIO_UNSHARE)));
-        // Make the page itself exclusive if possible. Otherwise copy it. If neither applies, do nothing.
-        return firstThatCanRun(
-                runOp(new Unshare.Reuse(mm, va)), sequence(noteDifferenceFromLinux, copy, map), DO_NOTHING);
+        Plan copy = Allocation.withFreePage(
+                page -> new Unshare.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation);
+        // There is no copy to map if the allocation has failed.
+        return sequence(noteDifferenceFromLinux, copy, ifPossible(mapUnsharedCopy()));
+    }
+
+    /** Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so for 7.3 both are explored. */
+    private Plan mapUnsharedCopy() {
+        Plan dirtyPte = dirtyPtes(mm, List.of(va));
+        return sequence(runOp(new Cow.Map(mm)), onLinux612Or73(dirtyPte, either(dirtyPte, DO_NOTHING)));
     }
 
     private boolean isSoleOwnerOfLargeFolio(Machine m) {

@@ -22,6 +22,7 @@ import dev.pagetwin.spec.op.vma.Mremap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
+import java.util.function.UnaryOperator;
 
 /**
  * Builds the {@link Plan} of mremap(2), which says which operations of the specification (the model) this call of a
@@ -65,31 +66,43 @@ final class MremapPlans {
     /** The steps of an mremap whose first operation, {@code begin}, is accepted in the state {@code m}. */
     private static Plan moveRange(Machine m, Call call, PageRange range, Op begin) {
         MmId mm = range.mm();
-        Op moveBatch = new Batch.Move(mm);
-        Plan moveOnePte = runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
-        // pteLoop() makes the plan for one round, which moves a batch or a single PTE. Its last argument turns that
-        // round into a loop. Once a MovePte has failed, the same operations move the PTEs back.
-        Plan rollBack = VmaPlans.pteLoop(moveBatch, moveOnePte, Plans::repeat);
-        Plan failAndRollBack = sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), rollBack);
-        Plan afterFailure = sequence(failAndRollBack, mremap(call, range));
         Plan afterSuccess = call.has(Arg.DONTUNMAP)
                 ? keepSourceMapped(range, m.mm(mm).vmas().at(range.va()))
                 : DO_NOTHING;
-        Plan moveAll =
-                VmaPlans.pteLoop(moveBatch, moveOnePte, moveNext -> moveOrFail(moveNext, afterSuccess, afterFailure));
+        Plan failAndRetry = sequence(failAndMoveBack(mm), mremap(call, range));
         // Begin the call, zap the old PTEs of the destination and of a truncated tail, and then move the PTEs.
-        return sequence(runOp(begin), VmaPlans.zapRemainingPtes(mm), repeat(runOp(new Mremap.Clear(mm))), moveAll);
+        return sequence(
+                runOp(begin),
+                VmaPlans.zapRemainingPtes(mm),
+                repeat(runOp(new Mremap.Clear(mm))),
+                movePtes(mm, moveNext -> repeatUnlessFailing(moveNext, afterSuccess, failAndRetry)));
+    }
+
+    /** Fails to move the next PTE. From then on, the operations that have moved the PTEs move them back. */
+    private static Plan failAndMoveBack(MmId mm) {
+        return sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), movePtes(mm, Plans::repeat));
     }
 
     /**
-     * Moves PTEs until none is left, and then runs {@code afterSuccess}. Before each PTE or batch, an injected failure
-     * may lead to {@code afterFailure} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new
-     * page table.
+     * Moves the PTEs one by one as Linux 6.12 does, or in batches as Linux 7.3 does.
+     *
+     * @param loop gets the plan that moves the next PTE or batch, and returns a plan that repeats it
      */
-    private static Plan moveOrFail(Plan moveNext, Plan afterSuccess, Plan afterFailure) {
-        Plan moveOneAndGoOn = sequence(moveNext, withState(m -> moveOrFail(moveNext, afterSuccess, afterFailure)));
-        // Once no PTE is left, neither a move nor its failure can run, and afterSuccess follows.
-        return firstThatCanRun(orInjectedFailure(moveOneAndGoOn, afterFailure), afterSuccess);
+    private static Plan movePtes(MmId mm, UnaryOperator<Plan> loop) {
+        Plan moveOnePte = runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
+        return VmaPlans.pteLoop(new Batch.Move(mm), moveOnePte, loop);
+    }
+
+    /**
+     * Repeats {@code moveNext} until no PTE is left, and then runs {@code afterSuccess}. In each round, a test may
+     * inject {@code failure} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new page table.
+     */
+    private static Plan repeatUnlessFailing(Plan moveNext, Plan afterSuccess, Plan failure) {
+        // withState() delays the recursive call until this round has run.
+        Plan laterRounds = withState(m -> repeatUnlessFailing(moveNext, afterSuccess, failure));
+        Plan moveOrFail = orInjectedFailure(sequence(moveNext, laterRounds), failure);
+        // Once no PTE is left, neither a move nor its failure can run.
+        return firstThatCanRun(moveOrFail, afterSuccess);
     }
 
     /**

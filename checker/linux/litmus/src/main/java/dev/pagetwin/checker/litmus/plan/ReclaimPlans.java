@@ -43,10 +43,10 @@ import java.util.stream.IntStream;
  *   <li>A shmem page is unmapped, and then dropped or swapped out.
  * </ul>
  *
- * <p>A plan says which operations of the specification Linux runs, and in what order. It <em>can run</em> if the
- * current state allows its next operation. Among the combinators of {@link Plans}, {@code either} explores all of its
- * arguments. {@code prefer} normally takes the first argument that can run, but allows a kernel to take another. {@code
- * usually(p)} prefers {@code p} to doing nothing, and {@code usuallyNot(p)} is the opposite.
+ * <p>A plan says which operations of the specification (the model) Linux runs, and in what order. It <em>can run</em>
+ * if the current state allows its next operation. The combinators come from {@link Plans}. {@code either} explores all
+ * its alternatives. {@code prefer}, {@code usually} and their like give Linux's normal choice, where a kernel would
+ * also be free to choose otherwise.
  *
  * <p>{@code m} is always the state of the model. {@code busy} is false in all operations here: no other task holds a
  * temporary reference to the folio.
@@ -72,6 +72,8 @@ public final class ReclaimPlans {
             return m.folio(folio).lazyFree() ? reclaimLazyFree(m, folio, rmap, swapOut) : swapOut;
         });
     }
+
+    // ---- anonymous folios
 
     /** A large folio is split first if it is queued for a split, or if the swap device cannot take it whole. */
     private static Plan swapOutWholeOrSplit(Machine m, Pfn folio, Rmap rmap) {
@@ -117,6 +119,8 @@ public final class ReclaimPlans {
         return orInjectedFailure(bothSucceed, either(swapDuplicateFails, savingTagsFails));
     }
 
+    // ---- lazyfree folios
+
     /** Tries to discard a folio after {@code MADV_FREE}. A folio that was written again, or is pinned, stays. */
     private static Plan reclaimLazyFree(Machine m, Pfn folio, Rmap rmap, Plan swapOut) {
         boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
@@ -136,40 +140,50 @@ public final class ReclaimPlans {
      */
     private static Plan discardPtes(Rmap rmap) {
         // Visit each address that maps the folio, up to the first address at which Linux gives up.
-        return rmap.walkUntil(rmap::stopsDiscard, (mm, va) -> {
-            Plan single = runOp(new LazyFree.Discard(mm, va, /* busy= */ false));
-            Plan wholeFolio = runOp(new Batch.Discard(mm, va, /* busy= */ false));
-            // Linux 7.3 clears a batch of consecutive PTEs together, or not at all. To imitate that, discard the
-            // batch's first dirty PTE if it has one. That fails, and so the whole batch stays mapped.
-            Plan batch =
-                    withState(m -> runOp(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
-            // Linux 6.12 goes PTE by PTE where it can. Linux 7.3 tries the whole folio first, and then one batch.
-            Plan onLinux612 = firstThatCanRun(single, wholeFolio, DO_NOTHING);
-            Plan onLinux73 = firstThatCanRun(wholeFolio, batch, DO_NOTHING);
-            return onLinux612Or73(onLinux612, onLinux73);
-        });
+        return rmap.walkUntil(
+                rmap::stopsDiscard, (mm, va) -> onLinux612Or73(discardAs612(mm, va), discardAs73(mm, va)));
+    }
+
+    /** Linux 6.12 goes PTE by PTE where it can. */
+    private static Plan discardAs612(MmId mm, Va va) {
+        return firstThatCanRun(discardOnePte(mm, va), discardWholeFolio(mm, va), DO_NOTHING);
     }
 
     /**
-     * The address of the first dirty PTE in the batch that begins at {@code va}, or {@code va} if all are clean. Linux
-     * 7.3 clears consecutive PTEs of a folio in one VMA together, so if one PTE is dirty, the whole batch stays mapped.
+     * Linux 7.3 tries the whole folio first. Otherwise it clears a batch of consecutive PTEs together, or not at all.
+     * So if the PTEs at 0 and 1 are clean and the PTE at 2 is dirty, all three stay. To imitate that, the plan goes
+     * straight to the dirty PTE, whose discard fails.
      */
-    private static Va firstDirtyInBatch(Machine m, MmId mm, Va va) {
-        Pte.Present first = m.mm(mm).present(va);
-        PageRange vma = PageRange.ofVma(m, mm, va);
+    private static Plan discardAs73(MmId mm, Va va) {
+        Plan partOfFolio = withState(m -> discardOnePte(mm, firstDirtyInBatchOrStart(m, mm, va)));
+        return firstThatCanRun(discardWholeFolio(mm, va), partOfFolio, DO_NOTHING);
+    }
+
+    private static Plan discardOnePte(MmId mm, Va va) {
+        return runOp(new LazyFree.Discard(mm, va, /* busy= */ false));
+    }
+
+    private static Plan discardWholeFolio(MmId mm, Va va) {
+        return runOp(new Batch.Discard(mm, va, /* busy= */ false));
+    }
+
+    /** The address of the first dirty PTE in the batch that begins at {@code start}, or {@code start} if none is. */
+    private static Va firstDirtyInBatchOrStart(Machine m, MmId mm, Va start) {
+        Pte.Present first = m.mm(mm).present(start);
+        PageRange vma = PageRange.ofVma(m, mm, start);
         if (first == null) {
-            return va;
+            return start;
         }
-        for (int i = 0; va.plus(i).isIn(vma.va(), vma.len()); i++) {
-            Pte.Present pte = m.mm(mm).present(va.plus(i));
+        for (int i = 0; start.plus(i).isIn(vma.va(), vma.len()); i++) {
+            Pte.Present pte = m.mm(mm).present(start.plus(i));
             if (pte == null || !continuesBatch(m, first, pte, i)) {
                 break;
             }
             if (pte.dirty()) {
-                return va.plus(i);
+                return start.plus(i);
             }
         }
-        return va;
+        return start;
     }
 
     /**
@@ -182,23 +196,31 @@ public final class ReclaimPlans {
                 && m.head(pte.page()).equals(m.head(first.page()));
     }
 
+    // ---- shmem pages
+
     /**
      * Unmaps a shmem page. If nobody ever wrote to the page, it is then dropped. Otherwise it moves to the swap cache
      * and is written out. If neither is possible, it is put back on the LRU list.
      */
     private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
-        // Allocate a slot and move the page to the swap cache. The second argument adds an injected allocation failure.
-        Plan toSwapCache = orInjectedFailure(
-                Allocation.withFreeSlots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
-                Allocation.withFreeSlots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS)));
         return sequence(
                 runOp(new Pageout.Isolate(folio)),
                 rmap.walk((mm, va) -> runOpIfPossible(new Pageout.Unmap(mm, va))),
                 prefer(
                         runOp(new Pageout.Drop(folio)),
-                        sequence(toSwapCache, writeAndFree(folio)),
+                        sequence(moveShmemToSwapCache(folio), writeAndFree(folio)),
                         runOp(new Pageout.Putback(folio))));
     }
+
+    private static Plan moveShmemToSwapCache(Pfn folio) {
+        Plan succeeds =
+                Allocation.withFreeSlots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK));
+        Plan fails =
+                Allocation.withFreeSlots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS));
+        return orInjectedFailure(succeeds, fails);
+    }
+
+    // ---- the write to swap, for anonymous folios and shmem
 
     /**
      * Writes a folio to swap and frees it. After asynchronous I/O it stays in the swap cache until reclaim comes to it
@@ -207,10 +229,9 @@ public final class ReclaimPlans {
     private static Plan writeAndFree(Pfn folio) {
         Plan saveTagsAndStartWrite = orInjectedFailure(
                 runOpIfPossible(new Reclaim.Writeback(folio, Op.Alloc.OK)), withState(m -> failToSaveTags(m, folio)));
-        // A folio of zeros needs no I/O, so reclaim can go on with it at once.
-        Plan endWrite = sequence(
-                runOp(new Reclaim.EndWriteback(folio)),
-                usuallyIf(m -> isZeroFilled(m, folio), runOp(new Reclaim.Isolate(folio))));
+        // A folio of zeros needs no I/O, so reclaim isolates it again, and can go on with it at once.
+        Plan isolateAgainIfNoIo = usuallyIf(m -> isZeroFilled(m, folio), runOp(new Reclaim.Isolate(folio)));
+        Plan endWrite = sequence(runOp(new Reclaim.EndWriteback(folio)), isolateAgainIfNoIo);
         Plan freeFolio = runOp(new Reclaim.Drop(folio, /* busy= */ false));
         Plan putBack = runOpIfPossible(new Reclaim.Putback(folio));
         return sequence(saveTagsAndStartWrite, ifPossible(endWrite), prefer(freeFolio, putBack));

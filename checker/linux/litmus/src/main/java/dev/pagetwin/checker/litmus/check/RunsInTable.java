@@ -1,0 +1,113 @@
+package dev.pagetwin.checker.litmus.check;
+
+import dev.pagetwin.checker.litmus.CaseRuns;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.RunOutcome;
+import dev.pagetwin.checker.litmus.Variant;
+import dev.pagetwin.checker.litmus.run.CaseResult;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Selects and counts the runs of a litmus test that a {@link DesignColumn} shows. For each case (a concrete program of
+ * the test), it converts the {@link CaseResult} into a {@link CaseRuns}, the form that the table of outcomes needs.
+ *
+ * <p>A test can say in {@code assume} lines which outcomes it is about. The runs with other outcomes are left out.
+ */
+final class RunsInTable {
+    private final DesignResults results;
+    private final Litmus test;
+
+    /** The runs that the table shows, by {@link Litmus.Case#key}. */
+    private final Map<Object, CaseRuns> runsByCase = new HashMap<>();
+
+    private long runsShown;
+    private long runsLeftOutByAssume;
+
+    private RunsInTable(DesignResults results) {
+        this.results = results;
+        this.test = results.runnable().test();
+    }
+
+    static RunsInTable of(DesignResults results) {
+        RunsInTable table = new RunsInTable(results);
+        Litmus.families(table.test.cases()).forEach(table::addFamily);
+        return table;
+    }
+
+    /** Adds the cases that differ only in the calls inserted at a line {@code any}, which stands for every call. */
+    private void addFamily(List<Litmus.Case> family) {
+        // If every run breaks an assumption, keep all runs, so that the table shows why the test is inconclusive.
+        boolean appliesAssumptions = family.stream().anyMatch(this::hasRunThatMeetsAssumptions);
+        for (Litmus.Case testCase : family) {
+            addOutcomes(testCase, appliesAssumptions);
+            addFailures(testCase);
+        }
+    }
+
+    private boolean hasRunThatMeetsAssumptions(Litmus.Case testCase) {
+        return results.resultOf(testCase).outcomes().keySet().stream()
+                .map(testCase.anyChoice()::renumberedAsInFile)
+                .anyMatch(outcome -> !test.breaksAssumption(testCase, outcome));
+    }
+
+    private void addOutcomes(Litmus.Case testCase, boolean appliesAssumptions) {
+        CaseResult result = results.resultOf(testCase);
+        CaseRuns inTable = runsOf(testCase);
+        // A real kernel may run a case with added or reordered calls. The model runs it exactly as written.
+        Variant variant = Variant.exactly(testCase.program());
+        result.outcomes().forEach((rawOutcome, runsWithOutcome) -> {
+            // The calls inserted for "any" have shifted the later calls. Restore the numbers of the test's file.
+            RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(rawOutcome);
+            int count = runsWithOutcome.count();
+            if (appliesAssumptions && test.breaksAssumption(testCase, outcome)) {
+                runsLeftOutByAssume += count;
+            } else {
+                String release = runsWithOutcome.release();
+                inTable.add(outcome, new CaseRuns.Tally(variant, testCase.program(), count, release));
+                runsShown += count;
+            }
+        });
+    }
+
+    private void addFailures(Litmus.Case testCase) {
+        CaseResult result = results.resultOf(testCase);
+        CaseRuns inTable = runsOf(testCase);
+        String reasons = result.failures().stream()
+                .map(DesignFailure::reasonOf)
+                .distinct()
+                .collect(Collectors.joining(", or "));
+        inTable.addFailures(reasons, result.failedRuns());
+        if (result.incomplete() != null || result.failedRuns() > 0) {
+            inTable.markIncomplete();
+        }
+    }
+
+    /** The runs of a case. A case that has not run gets an empty entry. */
+    CaseRuns runsOf(Litmus.Case testCase) {
+        return runsByCase.computeIfAbsent(testCase.key(), key -> new CaseRuns());
+    }
+
+    /** Whether the test's assumptions have removed all runs of a case. */
+    boolean isLeftOutByAssume(Litmus.Case testCase) {
+        return !runsOf(testCase).hasRun()
+                && !results.resultOf(testCase).outcomes().isEmpty();
+    }
+
+    /** The number of cases in which some run has failed a check. */
+    long failedCases() {
+        return runsByCase.values().stream()
+                .filter(runs -> runs.failedRuns() > 0)
+                .count();
+    }
+
+    long runsShown() {
+        return runsShown;
+    }
+
+    long runsLeftOutByAssume() {
+        return runsLeftOutByAssume;
+    }
+}
