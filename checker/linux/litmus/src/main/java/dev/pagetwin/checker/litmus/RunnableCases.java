@@ -113,7 +113,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
     }
 
     /** All messages about the cases that do not run. */
-    public List<String> statements() {
+    public List<String> messages() {
         return Stream.concat(skipped.stream(), leftOut.stream()).toList();
     }
 

@@ -59,7 +59,7 @@ public final class DesignColumn implements Column {
      * {@code assume} lines are ignored. If some runs are missing or have failed, the outcomes are not known, and the
      * list is empty.
      */
-    public List<RunOutcome> allowed(Litmus.Case testCase, String release) {
+    public List<RunOutcome> allowedOutcomes(Litmus.Case testCase, String release) {
         List<RunOutcome> allowed = new ArrayList<>();
         boolean hasResult = results.resultsByCase().containsKey(testCase.key());
         if (!hasResult || !isComplete(testCase)) {
@@ -104,7 +104,7 @@ public final class DesignColumn implements Column {
     }
 
     /** The model limits that hide at least one fact in some case of the test. */
-    public Set<ModelLimit> limitsMet() {
+    public Set<ModelLimit> limitsHidingFacts() {
         return results.factsHiddenByLimits(test().cases()).keySet();
     }
 

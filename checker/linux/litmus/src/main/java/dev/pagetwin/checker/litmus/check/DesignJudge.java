@@ -76,7 +76,7 @@ record DesignJudge(FailureWriter writer, RunContext context) {
         }
         DesignVerdict verdicts = new DesignVerdict(column);
         List<TestResult> unmetClaims = verdicts.unmetClaims(kernelContradictsModel);
-        TestResult verdict = verdicts.ofTest(unmetClaims).withDetail(String.join("\n", detail));
+        TestResult verdict = verdicts.resultOfTest(unmetClaims).withDetail(String.join("\n", detail));
         return new Judgement(verdict, failures, unmetClaims, verdicts.caveats());
     }
 

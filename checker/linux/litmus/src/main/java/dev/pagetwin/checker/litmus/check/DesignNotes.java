@@ -53,7 +53,7 @@ record DesignNotes(DesignColumn column) {
         for (List<Litmus.Case> family : Litmus.families(column.test().cases())) {
             statements.addAll(notesCommonTo(family));
         }
-        statements.addAll(column.results().runnable().statements());
+        statements.addAll(column.results().runnable().messages());
         List<String> lines = new ArrayList<>();
         statements.forEach(statement -> lines.addAll(Wrap.words("  - ", statement)));
         if (!column.isInterrupted()) {

@@ -67,7 +67,7 @@ public record DesignVerdict(DesignColumn column) {
     }
 
     /** The result of the test, given its {@link #unmetClaims}. */
-    public TestResult ofTest(List<TestResult> unmetClaims) {
+    public TestResult resultOfTest(List<TestResult> unmetClaims) {
         Litmus test = column.test();
         if (test.cases().isEmpty()) {
             // Every case was skipped.
@@ -112,7 +112,7 @@ public record DesignVerdict(DesignColumn column) {
     /** Short phrases for the command's summary line, which say what these runs have left untested. */
     public List<String> caveats() {
         List<String> caveats = new ArrayList<>(column.results().runnable().caveats());
-        if (!column.limitsMet().isEmpty()) {
+        if (!column.limitsHidingFacts().isEmpty()) {
             caveats.add("a limit of the model makes some facts unknown");
         } else if (!unknownFacts().isEmpty()) {
             caveats.add("some facts are unknown");

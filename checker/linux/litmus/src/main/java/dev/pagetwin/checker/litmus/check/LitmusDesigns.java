@@ -182,7 +182,7 @@ public final class LitmusDesigns {
     private DesignColumn compareKernelsWithModel(Litmus test, JointTable table) {
         DesignColumn reference =
                 DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
-        table.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
+        table.markGaps(DesignColumn.PAGE_SIZE, reference::allowedOutcomes);
         return reference;
     }
 

@@ -92,7 +92,7 @@ final class LitmusRun {
             OutcomeTable<Sweep> table = sweep(exhaustive, progressShare);
             completed = !run.context().stop().shouldStop();
             run.runner().coverage().or(table.tested().results().coverage());
-            new LitmusReporter(run, treeContext, debugger, triage, table).addToSummary(runnableCases.statements());
+            new LitmusReporter(run, treeContext, debugger, triage, table).addToSummary(runnableCases.messages());
         } finally {
             triage.report(completed);
         }

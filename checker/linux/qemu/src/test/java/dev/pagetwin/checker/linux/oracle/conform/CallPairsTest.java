@@ -82,7 +82,7 @@ class CallPairsTest {
     private Result compare(Program program, StockColumn kernel, String release, List<Signature> known) {
         Litmus test = Litmus.parse("pair.litmus", program.toString());
         DesignColumn model = ConformancePropertyTest.onModel(test);
-        List<RunOutcome> allowed = model.allowed(test.cases().get(0), release);
+        List<RunOutcome> allowed = model.allowedOutcomes(test.cases().get(0), release);
         if (allowed.isEmpty()) {
             return Result.SKIPPED_BY_THE_MODEL;
         }
@@ -94,7 +94,7 @@ class CallPairsTest {
         if (!differing.isEmpty()) {
             return differs(program + "\ndiffers in " + differing);
         }
-        return model.limitsMet().isEmpty() ? Result.AGREES : Result.PARTLY_UNKNOWN;
+        return model.limitsHidingFacts().isEmpty() ? Result.AGREES : Result.PARTLY_UNKNOWN;
     }
 
     /** The program of a possible security bug is not printed. Leave its whole class out of {@link CallPairs}. */

@@ -99,7 +99,7 @@ class ConformancePropertyTest {
     void fewTestsDifferOrGetAWarning(@ForAll("tests") RandomLitmus random) {
         Litmus test = random.parsed();
         DesignColumn model = onModel(test);
-        boolean isAnswered = !model.allowed(test.cases().get(0), "").isEmpty();
+        boolean isAnswered = !model.allowedOutcomes(test.cases().get(0), "").isEmpty();
         Statistics.label("too large for the model").collect(!isAnswered && isTooLarge(model));
         Assume.that(isAnswered);
         for (String release : CaseResult.RELEASES) {
@@ -110,7 +110,7 @@ class ConformancePropertyTest {
             Statistics.label("compared").collect(!ofLinux.isEmpty());
             Statistics.label("forbidden").collect(!differences.isEmpty());
         }
-        Statistics.label("warning").collect(!model.limitsMet().isEmpty());
+        Statistics.label("warning").collect(!model.limitsHidingFacts().isEmpty());
         Statistics.label("one outcome for each release, without readahead")
                 .collect(hasOneOutcome(random.withoutReadahead()));
 
@@ -127,8 +127,8 @@ class ConformancePropertyTest {
                 "fallocate.litmus",
                 "mmap map=shared\nstore data=1\nobserve\nmmap va=1 off=1 map=shared\nfallocate off=1\nload va=1\nobserve va=1");
         DesignColumn model = onModel(test);
-        RunOutcome allowed = model.allowed(test.cases().get(0), "6.12").get(0);
-        assertThat(model.limitsMet()).isNotEmpty();
+        RunOutcome allowed = model.allowedOutcomes(test.cases().get(0), "6.12").get(0);
+        assertThat(model.limitsHidingFacts()).isNotEmpty();
 
         assertThat(differences(withPageAbsent(allowed, /* call= */ 6), model, test, "6.12"))
                 .isEmpty();
@@ -165,7 +165,7 @@ class ConformancePropertyTest {
     /** The reference's runs of a test. Discards a test that the model skips. */
     private static DesignColumn runnable(Litmus test) {
         DesignColumn model = onModel(test);
-        Assume.that(!model.allowed(test.cases().get(0), "").isEmpty());
+        Assume.that(!model.allowedOutcomes(test.cases().get(0), "").isEmpty());
         return model;
     }
 
@@ -177,13 +177,13 @@ class ConformancePropertyTest {
 
     private static boolean isTooLarge(DesignColumn model) {
         return new DesignVerdict(model)
-                .ofTest(List.of())
+                .resultOfTest(List.of())
                 .message()
                 .matches(".*(room for|a free folio|too many|runs of more than).*");
     }
 
     private static boolean meetsBugOfLinux(DesignColumn model) {
-        return model.limitsMet().stream().map(ModelLimit::name).anyMatch(BUGS_OF_LINUX::contains);
+        return model.limitsHidingFacts().stream().map(ModelLimit::name).anyMatch(BUGS_OF_LINUX::contains);
     }
 
     private static StockColumn kernel(String release) {
@@ -191,14 +191,14 @@ class ConformancePropertyTest {
     }
 
     private static Set<Fact> differences(RunOutcome ofLinux, DesignColumn model, Litmus test, String release) {
-        return ofLinux.differencesFromClosest(model.allowed(test.cases().get(0), release));
+        return ofLinux.differencesFromClosest(model.allowedOutcomes(test.cases().get(0), release));
     }
 
     private static boolean hasOneOutcome(RandomLitmus random) {
         Litmus test = random.parsed();
         DesignColumn model = onModel(test);
         return CaseResult.RELEASES.stream()
-                .allMatch(release -> model.allowed(test.cases().get(0), release).size() == 1);
+                .allMatch(release -> model.allowedOutcomes(test.cases().get(0), release).size() == 1);
     }
 
     /** The property must fail, and jqwik must shrink the failure. */

@@ -53,7 +53,7 @@ class HiddenChoicesTest {
             for (String line : TESTS.split("\n")) {
                 Litmus test = parse(line);
                 DesignColumn model = ConformancePropertyTest.onModel(test);
-                List<RunOutcome> allowed = model.allowed(test.cases().get(0), release);
+                List<RunOutcome> allowed = model.allowedOutcomes(test.cases().get(0), release);
 
                 assertThat(allowed).as(line).isNotEmpty();
                 assertThat(new DesignVerdict(model).caveats()).as(line).isEmpty();

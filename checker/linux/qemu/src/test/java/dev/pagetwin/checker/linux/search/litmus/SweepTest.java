@@ -527,7 +527,7 @@ class SweepTest {
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.FAIL);
 
-        joint.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
+        joint.markGaps(DesignColumn.PAGE_SIZE, reference::allowedOutcomes);
         joint.add("mte", reference.table());
         assertThat(joint.lines())
                 .endsWith(
