@@ -9,10 +9,10 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.UnmetClaim;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
+import dev.pagetwin.checker.litmus.verdict.ModelLimits;
+import dev.pagetwin.checker.litmus.verdict.OpenClaim;
+import dev.pagetwin.checker.litmus.verdict.Outcomes;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
@@ -86,7 +86,7 @@ public record DesignVerdict(DesignColumn column) {
     }
 
     /** Collects the reasons why the model's answer may be incomplete: runs that were not made, and unknown facts. */
-    private LitmusEvidence.ModelLimits modelLimits() {
+    private ModelLimits modelLimits() {
         String firstReasonForMissingRuns = firstReasonForMissingRuns();
         // A fact can be unknown for two reasons. Either the model does not have the fact at all, or a limit (a known
         // difference from Linux) has hidden its value. Keep only the first kind.
@@ -95,7 +95,7 @@ public record DesignVerdict(DesignColumn column) {
                 .filter(name ->
                         column.modelLimitsHiding(name, column.test().cases()).isEmpty())
                 .toList();
-        return new LitmusEvidence.ModelLimits(firstReasonForMissingRuns, factsMissingFromModel, caveats());
+        return new ModelLimits(firstReasonForMissingRuns, factsMissingFromModel, caveats());
     }
 
     /** Why some runs were not made, for the first case that lacks any. Null if all runs were made. */

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.verdict.ColumnResult;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.litmus.verdict.JointOutcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.FailureResults;

@@ -3,30 +3,30 @@ package dev.pagetwin.checker.litmus.syscall;
 import java.util.List;
 
 /**
- * Decides whether Linux makes a race linearizable for each page. In a race, one thread makes the <em>first call</em>,
- * and meanwhile a second thread makes one or more calls. On each page, the first call must seem to take effect before,
- * between or after the calls of the second thread. The specification predicts nothing about any other race.
+ * Decides whether a race between two threads is linearizable, so that the specification can predict it. One thread
+ * makes the <em>first call</em>, and meanwhile a second thread makes one or more calls. The race is linearizable if, on
+ * each page, the first call seems to take effect before, between or after the calls of the second thread.
  *
  * <p>For example, a store that races with {@code MADV_DONTNEED} comes either before or after it, so that race is
  * linearizable. A store that races with {@code process_vm_readv} is not, since the read may see half of the
  * store.
  *
- * <p>An <em>invisible</em> call, such as {@code MADV_PAGEOUT}, changes no data, tag or VMA, and may return anything.
+ * <p>This class lists the ways in which Linux can give a result that no such order explains. It sorts calls into three
+ * groups: memory accesses, <em>invisible</em> calls such as {@code MADV_PAGEOUT}, which change no data, tag or VMA, and
+ * the rest, such as mprotect, which change a range of pages.
  */
 final class RaceLinearizability {
     private RaceLinearizability() {}
 
     static boolean isLinearizable(Step race) {
+        if (mayShowAnotherOrderOnEachPage(race)
+                || !race.calls().stream().allMatch(RaceLinearizability::isAtomicPerPage)
+                || maySeeHalfOfMunmap(race)) {
+            return false;
+        }
         Call first = race.first();
-        boolean firstChangesRange = !first.type().isMemoryAccess() && !first.type().isInvisibleToProcess();
-        if (firstChangesRange && !oneOrderExplainsAllPages(race)) {
-            return false;
-        }
-        if (!race.calls().stream().allMatch(RaceLinearizability::isAtomicPerPage) || maySeeHalfOfMunmap(race)) {
-            return false;
-        }
         for (Call other : race.racingCalls()) {
-            if (exposesIntermediateState(first, other) || exposesIntermediateState(other, first)) {
+            if (mayBeSeenHalfDone(first, other) || mayBeSeenHalfDone(other, first)) {
                 return false;
             }
         }
@@ -34,21 +34,32 @@ final class RaceLinearizability {
     }
 
     /**
-     * Whether a race can be judged although its first call changes a range of pages. That call may reach its pages in
-     * any order. So the second thread may be ahead of it on one page, and behind it on another. But
-     * {@link SyscallOracle}, which judges the race, assumes one order of the calls for all pages. That is safe only if
-     * no call observes anything, or if the second thread uses a single page.
+     * Whether the results may show one order of the calls on one page, and another order on the next. Say the first
+     * call is {@code MADV_DONTNEED} on pages 0 and 1, and the second thread loads from page 0 and then from page 1. The
+     * first load may find its page discarded, and the later one its page intact. {@link SyscallOracle} would reject
+     * that, since it tries the same order on all pages.
      */
-    private static boolean oneOrderExplainsAllPages(Step race) {
-        // A call with FILLS, such as UFFDIO_COPY, observes too: its result tells which pages were empty.
-        boolean observesNothing = race.calls().stream()
-                .noneMatch(call -> call.type().isMemoryAccess() || call.type().has(CallFlag.FILLS));
+    private static boolean mayShowAnotherOrderOnEachPage(Step race) {
+        return changesRange(race.first())
+                && race.calls().stream().anyMatch(RaceLinearizability::revealsStateOfPage)
+                && !secondThreadOnlyAccessesOnePage(race);
+    }
+
+    private static boolean changesRange(Call call) {
+        return !call.type().isMemoryAccess() && !call.type().isInvisibleToProcess();
+    }
+
+    private static boolean revealsStateOfPage(Call call) {
+        // The result of a call that fills pages, such as UFFDIO_COPY, tells which pages were empty.
+        return call.type().isMemoryAccess() || call.type().has(CallFlag.FILLS);
+    }
+
+    private static boolean secondThreadOnlyAccessesOnePage(Step race) {
         List<Call> visibleCalls = race.racingCalls().stream()
                 .filter(call -> !call.type().isInvisibleToProcess())
                 .toList();
-        boolean accessesOnePage = visibleCalls.stream()
+        return visibleCalls.stream()
                 .allMatch(call -> call.type().isMemoryAccess() && nameSamePage(call, visibleCalls.get(0)));
-        return observesNothing || accessesOnePage;
     }
 
     /** Whether two calls give the same address, or the same file offset. */
@@ -83,37 +94,37 @@ final class RaceLinearizability {
         return accessesOfProcess > 1;
     }
 
-    /** Whether {@code other} could see {@code call} half done, with a result that neither order of the two gives. */
-    private static boolean exposesIntermediateState(Call call, Call other) {
+    /** Whether {@code observer} could see {@code call} half done, with a result that neither order of the two gives. */
+    private static boolean mayBeSeenHalfDone(Call call, Call observer) {
         // open(2) promises no coherence between O_DIRECT and a mapping that is used at the same time.
         if (call.type() == CallType.FILE_WRITE && call.is(Arg.IO, "direct")) {
             return true;
         }
-        if (other.type().isInvisibleToProcess()) {
+        if (observer.type().isInvisibleToProcess()) {
             return false;
         }
+        boolean isSameProcess = call.mm() == observer.mm();
+        // MREMAP_FAR moves pages far away and back, so they are missing from their address for a moment.
         if (call.type() == CallType.MREMAP_FAR) {
-            // This call moves pages far away and back, so they are missing from their address for a moment.
-            return call.mm() == other.mm();
+            return isSameProcess;
         }
-        // The call keeps a reference to a page. It uses the page later, when the page may no longer be mapped.
+        // A pipe, a dma-buf or a bio keeps a reference to the page, and uses it when it may no longer be mapped.
         if (call.type().has(CallFlag.HOLDS_PAGE)) {
             return true;
         }
-        if (mayTearGranule(call, other)) {
+        if (mayTearGranule(call, observer)) {
             return true;
         }
         // A page is zapped before it gets its guard marker. In between, an access finds a fresh page.
-        boolean isSameProcess = call.mm() == other.mm();
         if (call.type() == CallType.GUARD_INSTALL
                 && isSameProcess
-                && other.type().isMemoryAccess()) {
-            return call.range().overlaps(other.range());
+                && observer.type().isMemoryAccess()) {
+            return call.range().overlaps(observer.range());
         }
-        return mayBeRepeatedAfterPartialEffect(call) || (isSameProcess && maySeePartialMremap(call, other));
+        return mayBeRepeatedAfterPartialEffect(call) || (isSameProcess && maySeePartialMremap(call, observer));
     }
 
-    /** Whether {@code call} copies a granule in pieces, and one of the two calls writes that granule. */
+    /** Whether {@code call} copies a granule (16 bytes) in pieces, and one of the two calls writes that granule. */
     private static boolean mayTearGranule(Call call, Call other) {
         boolean accessSameGranule = other.type().isMemoryAccess() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
         boolean eitherWrites = call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA);
@@ -126,9 +137,7 @@ final class RaceLinearizability {
      * its destination.
      */
     private static boolean mayBeRepeatedAfterPartialEffect(Call call) {
-        return call.has(Arg.FAIL_NTH)
-                && !call.type().isMemoryAccess()
-                && !call.type().isInvisibleToProcess();
+        return call.has(Arg.FAIL_NTH) && changesRange(call);
     }
 
     /** An mremap moves its pages one after the other, so another call may find only some of them moved. */

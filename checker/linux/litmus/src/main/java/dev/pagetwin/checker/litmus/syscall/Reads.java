@@ -4,23 +4,24 @@ import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
+import dev.pagetwin.checker.litmus.syscall.page.PageValue;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
  * The {@link Rule}s of the calls that read data or tags. A process must read what it last stored.
  *
- * <p>A page may have several possible contents ({@link Memory}), since Linux often has a choice. A read must agree with
- * at least one of them, and rules out the others for all later reads.
+ * <p>Linux often has a choice, so the specification's state, a {@link Memory}, keeps a set of possible contents for
+ * each page. After a store of 7 and {@code MADV_FREE}, for example, a page holds either 7 or 0. A load of any other
+ * number is a violation. A load of 0 is right, and leaves 0 as the only possible content.
  *
- * <p>Each rule has a precondition, and a function that judges what the call has read. {@code definedOnlyIf} adds a
- * condition without which the specification does not predict the call.
+ * <p>Each rule below gives a precondition, and then the function that judges what the call has read.
+ * {@code definedOnlyIf} adds a condition without which the specification does not predict the call.
  */
 final class Reads {
     /** Reads the data and tags of whole pages. */
@@ -49,7 +50,7 @@ final class Reads {
      * failures, since the signal's {@code si_code} would then be lost.
      */
     static final Rule CHECKED_LOAD = Rule.checkingObservation(
-                    Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
+                    Rule.everyVma(vma -> vma.permits(Flag.READ)), Reads::judgeCheckedLoad)
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     private Reads() {}
@@ -59,18 +60,19 @@ final class Reads {
         return vma.has(Flag.MTE) && vma.permits(Flag.READ);
     }
 
-    /** Judges a read of these fields on each page of the call. */
     private static Rule.Judge judgeReadOf(Field... fields) {
-        return (before, call, seen) -> {
-            Memory memory = before;
-            for (int i = 0; i < call.len(); i++) {
-                if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
-                    memory = judgePageRead(
-                            memory, call, i, fields, seen.pages().get(i).content());
-                }
+        return (memory, call, seen) -> judgeEachPage(memory, call, fields, seen);
+    }
+
+    private static Memory judgeEachPage(Memory before, Call call, Field[] fields, Observation seen) throws Violation {
+        Memory memory = before;
+        for (int i = 0; i < call.len(); i++) {
+            if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
+                Content read = seen.pages().get(i).content();
+                memory = judgePageRead(memory, call, i, fields, read);
             }
-            return memory;
-        };
+        }
+        return memory;
     }
 
     /** Checks what the call has read from its i-th page, and returns the state with only the contents that agree. */
@@ -83,31 +85,13 @@ final class Reads {
                 memory.firstPageOf(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
         for (Field field : fields) {
             if (field == Field.TAG && !seesTags) {
-                // Without PROT_MTE every tag must read as 0. The call below checks that. Its result is dropped, because
-                // the read tells nothing about the page's real tags.
+                // Without PROT_MTE every tag must read as 0, which tells nothing about the page's real tags.
                 requireMatching(Set.of(Content.ZERO), call, i, field, seen);
             } else {
                 matching = requireMatching(matching, call, i, field, seen);
             }
         }
-        return matching.size() == possible.size() ? memory : narrowed(memory, pageRange, matching);
-    }
-
-    /** Keeps only the given contents of a page: in the file for a shared mapping, and otherwise in the process. */
-    private static Memory narrowed(Memory memory, Range pageRange, Set<Content> matching) {
-        Vma vma = memory.firstPageOf(pageRange).vma();
-        if (vma.shared()) {
-            return memory.withFileContents(vma.offset(), /* len= */ 1, old -> matching);
-        }
-        // A private page has a set of possible values. Each value is an anonymous page with one content, or stands for
-        // the file's page, which may have several. Keep each value that has at least one matching content.
-        return memory.withEachPageChanged(
-                pageRange,
-                page -> new Page(
-                        vma,
-                        Sets.filter(
-                                page.valuesAfterPossibleReclaim(),
-                                value -> Sets.any(memory.possibleContents(vma, value), matching::contains))));
+        return matching.size() == possible.size() ? memory : keepOnly(memory, pageRange, matching);
     }
 
     /**
@@ -117,19 +101,28 @@ final class Reads {
      */
     static Set<Content> requireMatching(Set<Content> possible, Call call, int i, Field field, Content seen)
             throws Violation {
+        Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule(content, call, field, seen) < 0);
+        if (matching.isEmpty()) {
+            throw wrongRead(possible, call, i, field, seen);
+        }
+        return matching;
+    }
+
+    /** The first granule (16 bytes) in which a content differs from what was read. Negative if there is none. */
+    private static int firstWrongGranule(Content content, Call call, Field field, Content seen) {
         // A call reads either one granule, or the whole page.
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-        // Gives the first granule in which a content differs from what was read, or a negative number if it agrees.
-        ToIntFunction<Content> firstWrongGranule =
-                content -> content.firstDifferingGranule(seen, field, call.get(Arg.GRANULE), count);
-        Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule.applyAsInt(content) < 0);
-        if (!matching.isEmpty()) {
-            return matching;
-        }
-        // No content agrees. Report those that agree up to the latest granule, and what they have in that granule.
-        int granule = possible.stream().mapToInt(firstWrongGranule).max().orElseThrow();
+        return content.firstDifferingGranule(seen, field, call.get(Arg.GRANULE), count);
+    }
+
+    /** Describes a read that no possible content explains, by comparing it with the contents that agree the longest. */
+    private static Violation wrongRead(Set<Content> possible, Call call, int i, Field field, Content seen) {
+        int granule = possible.stream()
+                .mapToInt(content -> firstWrongGranule(content, call, field, seen))
+                .max()
+                .orElseThrow();
         List<Long> allowed = possible.stream()
-                .filter(content -> firstWrongGranule.applyAsInt(content) == granule)
+                .filter(content -> firstWrongGranule(content, call, field, seen) == granule)
                 .map(content -> (long) content.get(field, granule))
                 .distinct()
                 .sorted()
@@ -138,7 +131,7 @@ final class Reads {
         String message = "page " + (call.firstPage() + i) + ", granule " + granule + ": read "
                 + (found == Content.TORN ? "mixed bytes" : field.name().toLowerCase(Locale.ROOT) + " " + found)
                 + ", expected " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
-        throw new Violation(new Violation.Mismatch(kind(field, found), i, granule, found, allowed), message);
+        return new Violation(new Violation.Mismatch(kind(field, found), i, granule, found, allowed), message);
     }
 
     private static Violation.Kind kind(Field field, int found) {
@@ -149,7 +142,7 @@ final class Reads {
     }
 
     /** Keeps only the contents whose tag explains why the load has passed or failed its tag check. */
-    private static Memory checkedLoad(Memory memory, Call call, Observation seen) throws Violation {
+    private static Memory judgeCheckedLoad(Memory memory, Call call, Observation seen) throws Violation {
         if (!Faults.judgeAccessTookPlace(memory, call, /* i= */ 0, Flag.READ, seen)) {
             return memory;
         }
@@ -165,6 +158,26 @@ final class Reads {
             Fault expected = hasPassed ? Fault.TAG_CHECK : Fault.NONE;
             throw Violation.fault(call, /* page= */ 0, fault, expected);
         }
-        return narrowed(memory, call.range(), matching);
+        return keepOnly(memory, call.range(), matching);
+    }
+
+    /** Keeps only the given contents of a page: in the file for a shared mapping, and otherwise in the process. */
+    private static Memory keepOnly(Memory memory, Range pageRange, Set<Content> contents) {
+        Vma vma = memory.firstPageOf(pageRange).vma();
+        if (vma.shared()) {
+            return memory.withFileContents(vma.offset(), /* len= */ 1, old -> contents);
+        }
+        return memory.withEachPageChanged(
+                pageRange, page -> new Page(vma, valuesThatMayHold(contents, memory, page, vma)));
+    }
+
+    /**
+     * A private page is described by a set of {@link PageValue}s. Each is either an anonymous page with one content, or
+     * the file's page, which may have several. Returns those that may hold one of these contents.
+     */
+    private static Set<PageValue> valuesThatMayHold(Set<Content> contents, Memory memory, Page page, Vma vma) {
+        return Sets.filter(
+                page.valuesAfterPossibleReclaim(),
+                value -> Sets.any(memory.possibleContents(vma, value), contents::contains));
     }
 }

@@ -8,16 +8,23 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * What the specification says about one type of call, such as mmap or a load. Where both the precondition and the limit
- * hold, the rule <em>defines</em> a call, which means that it predicts what the call does.
+ * What the specification says about one type of call, such as mmap or a load. The rule of munmap, for example, says
+ * that the call must return 0, and that each of its pages is a hole afterwards:
  *
- * <p>Precondition and limit depend on the VMAs, but not on the contents of pages. Only the effect changes VMAs, and it
- * does not depend on the kernel's answers. So the VMAs after each call are known before a test program runs, and a
- * whole program can be sent to a kernel at once.
+ * <pre>{@code
+ * Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(page -> Page.HOLE))
+ * }</pre>
+ *
+ * <p>A rule has two conditions. If both hold, the call is <em>defined</em>: the rule predicts what it does. After the
+ * call has run on a real kernel, {@link SyscallOracle} applies first the judge, and then the effect.
+ *
+ * <p>The conditions look at VMAs, and never at the contents of pages. Only the effect changes VMAs, and it does not see
+ * the kernel's answers. So we know before a test program runs whether all its calls are defined.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
  * @param specificationCovers what this specification or the test program requires, although Linux does not
- * @param judge checks what the process observed, and makes the changes to the state that depend on the observation
+ * @param judge checks what the process has observed, and updates the state to match. After a load has read 7, for
+ *     example, the page is known to hold 7
  * @param effect the changes to the state that happen whatever the process observed
  */
 record Rule(
@@ -27,13 +34,11 @@ record Rule(
         BiFunction<Memory, Call, Memory> effect) {
     static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
     static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
-    /** Accepts every result. For calls that are not {@link #INVISIBLE}. */
+
+    /** The judge of a call that may return anything. */
     static final Judge ANY_RESULT = (memory, call, seen) -> memory;
 
-    /**
-     * Does the same as {@link #ANY_RESULT}. It is a separate object so that {@link #isInvisible} can recognise an
-     * invisible rule by its judge.
-     */
+    /** A second object that does the same, so that {@link #isInvisible} can tell the two apart. */
     private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, call, seen) -> memory;
 
     /** A call that is invisible to the process: it must change no data, tag or VMA, and may return anything. */
@@ -51,6 +56,8 @@ record Rule(
         Memory apply(Memory memory, Call call, Observation seen) throws Violation;
     }
 
+    // ---- Ways to build a rule.
+
     /** The rule of a call that changes no VMA, and whose observation {@code judge} checks. */
     static Rule checkingObservation(BiPredicate<Memory, Call> precondition, Judge judge) {
         return new Rule(precondition, ALWAYS, judge, NO_EFFECT);
@@ -66,10 +73,12 @@ record Rule(
         return new Rule(precondition.and(more), specificationCovers, judge, effect);
     }
 
-    /** Returns this rule with one more limit. */
+    /** Returns this rule, narrowed so that the specification covers only the calls for which {@code more} holds. */
     Rule definedOnlyIf(BiPredicate<Memory, Call> more) {
         return new Rule(precondition, specificationCovers.and(more), judge, effect);
     }
+
+    // ---- Questions about a rule.
 
     /** Whether this rule is {@link #INVISIBLE}, or derived from it. */
     boolean isInvisible() {
@@ -85,22 +94,11 @@ record Rule(
         return effect == NO_EFFECT;
     }
 
-    /** Checks the call's result, and returns the state unchanged. */
-    static Memory requireResult(long expected, Memory memory, Observation seen) throws Violation {
-        if (seen.result() != expected) {
-            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), expected);
-        }
-        return memory;
-    }
+    // ---- Common conditions, judges and effects, from which other classes build their rules.
 
     /** Whether the VMA of every page that the call names passes the test. */
     static BiPredicate<Memory, Call> everyVma(Predicate<Vma> test) {
         return (memory, call) -> memory.allVmasMatch(call.range(), test);
-    }
-
-    /** An effect on every page that the call names. */
-    static BiFunction<Memory, Call, Memory> changingEachPage(UnaryOperator<Page> change) {
-        return (memory, call) -> memory.withEachPageChanged(call.range(), change);
     }
 
     /** Whether the call runs without {@code fail-nth=}, which makes its n-th allocation fail. */
@@ -123,5 +121,18 @@ record Rule(
     private static boolean isSplitOrderAlwaysSupported(Memory memory, Call call) {
         int order = call.get(Arg.ORDER);
         return order == 0 || (order > 1 && memory.allVmasMatch(call.range(), Vma::anonymous));
+    }
+
+    /** Checks the call's result, and returns the state unchanged. */
+    static Memory requireResult(long expected, Memory memory, Observation seen) throws Violation {
+        if (seen.result() != expected) {
+            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), expected);
+        }
+        return memory;
+    }
+
+    /** An effect on every page that the call names. */
+    static BiFunction<Memory, Call, Memory> changingEachPage(UnaryOperator<Page> change) {
+        return (memory, call) -> memory.withEachPageChanged(call.range(), change);
     }
 }

@@ -6,8 +6,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The {@link Rule}s of the calls {@code mte.*}, which test what {@code memory-tagging-extension.rst} and {@code
- * tagged-address-abi.rst} promise a thread.
+ * The {@link Rule}s of the calls {@code mte.*}, which test what {@code memory-tagging-extension.rst} and
+ * {@code tagged-address-abi.rst} promise a thread.
  *
  * <p>Each such call is a small test of its own. It starts a new thread with a private page. The thread applies
  * the settings in the call's arguments, goes through the event that {@link Arg#ACROSS} names (a fork, for

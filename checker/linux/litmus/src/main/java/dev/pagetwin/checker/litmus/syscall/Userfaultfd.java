@@ -11,16 +11,19 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages. A call that fills or
- * moves pages may stop at any page, and returns the number of pages that it has done. {@link WriteProtection} has the
- * calls for write protection.
+ * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages.
+ * {@link WriteProtection} has the calls for write protection.
  *
- * <p>A rule starts with its precondition. Where Linux has a choice, a {@link Page} keeps all values that it may have.
+ * <p>A rule gives Linux's precondition, and then either the call's effect or a function that judges its result. That
+ * function takes the specification's state, a {@link Memory}, and returns the state after the call. Where Linux has a
+ * choice, a {@link Page} of that state keeps all values that it may have.
+ *
+ * <p>A call that fills or moves pages may stop early. If a copy to four pages returns 2, the first two are filled.
  */
 final class Userfaultfd {
     /** The page that {@code UFFDIO_COPY} copies from. */
     private static final Content SOURCE =
-            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, unused -> Content.COPIED);
+            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, granule -> Content.COPIED);
 
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(Vma::hasUserfaultfd);
 
@@ -28,25 +31,20 @@ final class Userfaultfd {
      * {@code UFFDIO_REGISTER} replaces the range's modes. If the new modes lack write protection, a page may still keep
      * its write-protect PTE bit.
      */
-    static final Rule REGISTER = Rule.succeedingWithEffect(Userfaultfd::registrable, Userfaultfd::register)
+    static final Rule REGISTER = Rule.succeedingWithEffect(Userfaultfd::acceptsRegister, Userfaultfd::register)
             .definedOnlyIf(Rule.everyVma(vma -> !vma.has(Flag.GUARD)));
 
     /** {@code UFFDIO_UNREGISTER}: accesses to the range no longer raise userfaults. */
     static final Rule UNREGISTER = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(Page::unregistered))
             .definedOnlyIf(REGISTERED);
 
-    /**
-     * {@code UFFDIO_COPY} creates pages with the source's data and with tags 0 ({@code mfill_atomic}). With
-     * {@code wp=yes} it also write-protects them, so the range must be registered in wp mode.
-     */
+    /** {@code UFFDIO_COPY} creates pages with the source's data and with tags 0 ({@code mfill_atomic}). */
     static final Rule COPY = Rule.checkingObservation(
-            (memory, call) -> memory.allVmasMatch(
-                    call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd()),
-            forEachPageDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
+            Userfaultfd::acceptsCopy, (memory, call, seen) -> judgeFill(memory, call, seen, SOURCE));
 
     /** {@code UFFDIO_ZEROPAGE}: fills missing pages with zero data and tags. */
-    static final Rule ZERO = Rule.checkingObservation(
-            REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
+    static final Rule ZERO =
+            Rule.checkingObservation(REGISTERED, (memory, call, seen) -> judgeFill(memory, call, seen, Content.ZERO));
 
     /**
      * {@code UFFDIO_CONTINUE} only maps pages that the file already has. So no content changes, whatever it returns.
@@ -55,31 +53,12 @@ final class Userfaultfd {
             Rule.checkingObservation(Rule.everyVma(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
 
     /** {@code UFFDIO_MOVE}: data and tags move, write protection does not ({@code move_pages_pte}). */
-    static final Rule MOVE = Rule.checkingObservation(Userfaultfd::movable, forEachPageDone(Userfaultfd::move));
+    static final Rule MOVE = Rule.checkingObservation(Userfaultfd::acceptsMove, Userfaultfd::judgeMove);
 
     private Userfaultfd() {}
 
-    private interface PageChange {
-        /** @throws Violation if the call may not succeed on page {@code i} of its range */
-        Memory apply(Memory memory, Call call, int i) throws Violation;
-    }
-
-    /** Builds the check of a call that returns the number of pages done. It applies {@code change} to each of them. */
-    private static Rule.Judge forEachPageDone(PageChange change) {
-        return (before, call, seen) -> {
-            if (seen.result() > call.len()) {
-                throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
-            }
-            Memory memory = before;
-            for (int i = 0; i < seen.result(); i++) {
-                memory = change.apply(memory, call, i);
-            }
-            return memory;
-        };
-    }
-
     /** Whether every VMA of the range can be registered in the call's mode. */
-    private static boolean registrable(Memory memory, Call call) {
+    private static boolean acceptsRegister(Memory memory, Call call) {
         // Some kernels refuse to take a VMA out of wp mode. So a call on such a VMA must keep that mode, or say with
         // ends-wp=yes that it ends the mode on purpose.
         boolean mayRegisterWpVma = call.has(Arg.ENDS_WP) || call.valueText(Arg.MODE).contains("wp");
@@ -92,40 +71,70 @@ final class Userfaultfd {
 
     private static Memory register(Memory memory, Call call) {
         String mode = call.valueText(Arg.MODE);
-        return memory.withEachPageChanged(call.range(), page -> {
-            // Without the wp mode, the page may or may not lose its write protection.
-            Page after = mode.contains("wp")
-                    ? page
-                    : page.withAlternatives(page.unregistered().values());
-            return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
-                    .with(Flag.UFFD_WP, mode.contains("wp"))
-                    .with(Flag.UFFD_MINOR, mode.contains("minor"));
-        });
+        return memory.withEachPageChanged(call.range(), page -> registered(page, mode));
     }
 
-    private static Memory fill(Memory memory, Call call, int i, Content content) throws Violation {
-        Range pageRange = call.range().page(i);
-        requireEmpty(memory, pageRange, i);
-        // Replace the page's content, and then write-protect it if the call has wp=yes.
-        return Writes.afterWrite(memory, pageRange, memory.firstPageOf(pageRange).valuesAfterPossibleReclaim(), old -> content)
-                .withEachPageChanged(pageRange, page -> page.map(value -> value.withWriteProtection(call.has(Arg.WP))));
+    /** The page after it is registered in a mode such as {@code missing+wp}. */
+    private static Page registered(Page page, String mode) {
+        // Without the wp mode, the page may or may not lose its write protection.
+        Page after = mode.contains("wp")
+                ? page
+                : page.withAlternatives(page.unregistered().values());
+        return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
+                .with(Flag.UFFD_WP, mode.contains("wp"))
+                .with(Flag.UFFD_MINOR, mode.contains("minor"));
     }
 
-    private static boolean movable(Memory memory, Call call) {
+    /** With {@code wp=yes} a copy also write-protects its pages, so the range must be registered in wp mode. */
+    private static boolean acceptsCopy(Memory memory, Call call) {
+        return memory.allVmasMatch(
+                call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.hasUserfaultfd());
+    }
+
+    /** Each page that the call has filled must have been empty, and now holds {@code content}. */
+    private static Memory judgeFill(Memory before, Call call, Observation seen, Content content) throws Violation {
+        long pagesDone = pagesDone(call, seen);
+        Memory memory = before;
+        for (int i = 0; i < pagesDone; i++) {
+            Range pageRange = call.range().page(i);
+            requireEmpty(memory, pageRange, i);
+            Set<PageValue> oldValues = memory.firstPageOf(pageRange).valuesAfterPossibleReclaim();
+            memory = Writes.afterWrite(memory, pageRange, oldValues, old -> content);
+            memory = memory.withEachPageChanged(
+                    pageRange, page -> page.map(value -> value.withWriteProtection(call.has(Arg.WP))));
+        }
+        return memory;
+    }
+
+    private static boolean acceptsMove(Memory memory, Call call) {
         return !memory.usesHugetlb()
                 && !call.range().overlaps(call.destination())
                 && memory.allVmasMatch(call.range(), vma -> vma.anonymous() && !vma.has(Flag.DROPPABLE))
                 && memory.allVmasMatch(call.destination(), vma -> vma.anonymous() && vma.hasUserfaultfd());
     }
 
-    private static Memory move(Memory memory, Call call, int i) throws Violation {
-        Range from = call.range().page(i);
-        Range to = call.destination().page(i);
-        requireEmpty(memory, to, i);
-        Set<PageValue> moved =
-                Sets.map(memory.firstPageOf(from).values(), value -> value.withWriteProtection(/* on= */ false));
-        return memory.withEachPageChanged(to, page -> new Page(page.vma(), moved))
-                .withEachPageChanged(from, page -> Page.fresh(page.vma()));
+    /** The destination of each page that the call has moved must have been empty. Now the source is empty. */
+    private static Memory judgeMove(Memory before, Call call, Observation seen) throws Violation {
+        long pagesDone = pagesDone(call, seen);
+        Memory memory = before;
+        for (int i = 0; i < pagesDone; i++) {
+            Range from = call.range().page(i);
+            Range to = call.destination().page(i);
+            requireEmpty(memory, to, i);
+            Set<PageValue> moved =
+                    Sets.map(memory.firstPageOf(from).values(), value -> value.withWriteProtection(/* on= */ false));
+            memory = memory.withEachPageChanged(to, page -> new Page(page.vma(), moved))
+                    .withEachPageChanged(from, page -> Page.fresh(page.vma()));
+        }
+        return memory;
+    }
+
+    /** The number of pages that the call has filled or moved, which may not exceed its range. Negative for an error. */
+    private static long pagesDone(Call call, Observation seen) throws Violation {
+        if (seen.result() > call.len()) {
+            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
+        }
+        return seen.result();
     }
 
     /**

@@ -17,18 +17,15 @@ import java.util.stream.LongStream;
  * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page
  * raises a userfault. In asynchronous mode the write takes place instead, and ends the protection.
  *
- * <p>A {@link Page} has a set of possible <em>values</em>, each with a content and a write-protect bit. The set may
- * hold both a protected and an unprotected value. That is because a page of zeros, or a page of the file, may have an
- * empty PTE, and some calls skip empty PTEs. The specification does not know which PTEs are empty.
+ * <p>The specification does not always know whether a page is protected. A page of zeros, for example, may have an
+ * empty PTE, and some calls skip empty PTEs. So a {@link Page} has a set of possible <em>values</em>, each with a
+ * content and a write-protect bit. After such a call, that page has two values: protected zeros and unprotected zeros.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.everyVma(vma -> vma.has(Flag.UFFD_WP));
 
-    /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). By default it skips empty anonymous PTEs. */
-    static final Rule PROTECT = Rule.succeedingWithEffect(
-            REGISTERED,
-            (memory, call) -> memory.withEachPageChanged(
-                    call.range(), page -> protect(page, /* on= */ call.has(Arg.WP), skipsEmpty(memory, page))));
+    /** {@code UFFDIO_WRITEPROTECT} sets or clears the protection ({@code mwriteprotect_range}). */
+    static final Rule PROTECT = Rule.succeedingWithEffect(REGISTERED, WriteProtection::afterWriteProtectCall);
 
     /**
      * {@code PM_SCAN_WP_MATCHING}, which protects the written pages again and returns their number. Kernel releases
@@ -36,9 +33,9 @@ final class WriteProtection {
      */
     static final Rule SCAN = new Rule(
                     /* precondition= */ REGISTERED,
-                    /* limit= */ Rule.ALWAYS,
+                    /* specificationCovers= */ Rule.ALWAYS,
                     /* judge= */ WriteProtection::judgeScan,
-                    /* effect= */ Rule.changingEachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
+                    /* effect= */ Rule.changingEachPage(page -> setUnlessPteIsEmpty(page, /* protect= */ true)))
             .withPrecondition((memory, call) -> isAsync(memory));
 
     /**
@@ -54,6 +51,108 @@ final class WriteProtection {
     static boolean isAsync(Memory memory) {
         return memory.setup().is(Arg.TRACKING, "async");
     }
+
+    // ---- PROTECT
+
+    private static Memory afterWriteProtectCall(Memory memory, Call call) {
+        boolean protect = call.has(Arg.WP);
+        return memory.withEachPageChanged(
+                call.range(),
+                page -> skipsEmptyPte(memory, page) ? setUnlessPteIsEmpty(page, protect) : set(page, protect));
+    }
+
+    /**
+     * Whether {@code UFFDIO_WRITEPROTECT} skips the page if its PTE is empty. It does so for anonymous memory, unless
+     * the setting {@code tracking=} enables {@code UFFD_FEATURE_WP_UNPOPULATED} or asynchronous mode.
+     */
+    private static boolean skipsEmptyPte(Memory memory, Page page) {
+        return page.vma().anonymous() && !memory.setup().has(Arg.TRACKING);
+    }
+
+    /** The page with its protection set or cleared. */
+    private static Page set(Page page, boolean protect) {
+        return page.withAlternatives(page.valuesAfterPossibleReclaim())
+                .map(value -> value.withWriteProtection(protect));
+    }
+
+    /** Like {@link #set}, but a page whose PTE may be empty may also stay empty and unprotected. */
+    private static Page setUnlessPteIsEmpty(Page page, boolean protect) {
+        Page changed = set(page, protect);
+        boolean mayBeEmpty = Sets.any(
+                page.valuesAfterPossibleReclaim(), value -> !value.writeProtected() && value.hasNoPrivateData());
+        return mayBeEmpty ? changed.withAlternatives(Set.of(PageValue.fresh(page.vma()))) : changed;
+    }
+
+    // ---- SCAN
+
+    /**
+     * Checks that a scan has found at least the pages that were certainly written: unprotected private pages that are
+     * not all zeros.
+     */
+    private static Memory judgeScan(Memory memory, Call call, Observation seen) throws Violation {
+        long written = IntStream.range(0, call.len())
+                .mapToObj(i -> memory.firstPageOf(call.range().page(i)).valuesAfterPossibleReclaim())
+                .filter(WriteProtection::wasCertainlyWritten)
+                .count();
+        long leastResult = seen.mayFail() ? 0 : written;
+        if (seen.result() < leastResult) {
+            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), written);
+        }
+        return memory;
+    }
+
+    private static boolean wasCertainlyWritten(Set<PageValue> values) {
+        return !Sets.any(values, value -> value.writeProtected() || value.hasNoPrivateData());
+    }
+
+    // ---- COUNT
+
+    /**
+     * Checks the number of protected pages. Some pages are undecided: they may or may not be protected. For example,
+     * with 2 protected and 3 undecided pages, the kernel must report 2 to 5. If it reports 2, the undecided pages are
+     * all unprotected, and if it reports 5, they are all protected. The returned state records that. A report of 3 or 4
+     * leaves them undecided.
+     */
+    private static Memory judgeCount(Memory memory, Call call, Observation seen) throws Violation {
+        long mayBeUnprotected = pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
+        long min = call.len() - mayBeUnprotected;
+        long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
+        long found = seen.result();
+        boolean leavesPagesUndecided = min < found && found < max;
+        if (seen.mayFail() || leavesPagesUndecided) {
+            return memory;
+        }
+        if (found != min && found != max) {
+            throw wrongCount(found, min, max);
+        }
+        boolean undecidedAreProtected = found == max;
+        return memory.withEachPageChanged(call.range(), page -> decide(page, undecidedAreProtected));
+    }
+
+    /** Settles whether an undecided page is protected. A page that is known to be in the other state stays as it is. */
+    private static Page decide(Page page, boolean isProtected) {
+        Set<PageValue> remaining =
+                Sets.filter(page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == isProtected);
+        return remaining.isEmpty() ? page : new Page(page.vma(), remaining);
+    }
+
+    private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
+        return IntStream.range(0, range.len())
+                .filter(i -> Sets.any(
+                        memory.firstPageOf(range.page(i)).valuesAfterPossibleReclaim(),
+                        value -> value.writeProtected() == writeProtected))
+                .count();
+    }
+
+    private static Violation wrongCount(long found, long min, long max) {
+        List<Long> allowed = LongStream.rangeClosed(min, max).boxed().toList();
+        return new Violation(
+                new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, allowed),
+                "write-protected pages: found " + Errno.text(found) + ", expected " + min
+                        + (min < max ? " to " + max : ""));
+    }
+
+    // ---- What the protection means for other calls, which write to a page.
 
     /**
      * The values of a page with which a write can succeed. In asynchronous mode these are all values, and they lose
@@ -90,83 +189,5 @@ final class WriteProtection {
             // Any call that writes data to an address.
             default -> call.type().takes(Arg.VA) && call.type().takes(Arg.DATA);
         };
-    }
-
-    /**
-     * Whether {@code UFFDIO_WRITEPROTECT} skips the page if its PTE is empty. It does so for anonymous memory, unless
-     * the setting {@code tracking=} enables {@code UFFD_FEATURE_WP_UNPOPULATED} or asynchronous mode.
-     */
-    private static boolean skipsEmpty(Memory memory, Page page) {
-        return page.vma().anonymous() && !memory.setup().has(Arg.TRACKING);
-    }
-
-    /**
-     * Sets or clears the protection. With {@code skipsEmpty}, a page whose PTE may be empty may also stay unprotected.
-     */
-    private static Page protect(Page page, boolean on, boolean skipsEmpty) {
-        Page changed =
-                page.withAlternatives(page.valuesAfterPossibleReclaim()).map(value -> value.withWriteProtection(on));
-        boolean mayBeEmpty = Sets.any(
-                page.valuesAfterPossibleReclaim(), value -> !value.writeProtected() && value.hasNoPrivateData());
-        return skipsEmpty && mayBeEmpty ? changed.withAlternatives(Set.of(PageValue.fresh(page.vma()))) : changed;
-    }
-
-    /**
-     * Checks the number of protected pages. Some pages are undecided: they may or may not be protected. For example,
-     * with 2 protected and 3 undecided pages, the kernel must report 2 to 5. If it reports 2, the undecided pages are
-     * all unprotected, and if it reports 5, they are all protected. The returned state records that. A report of 3 or 4
-     * leaves them undecided.
-     */
-    private static Memory judgeCount(Memory memory, Call call, Observation seen) throws Violation {
-        long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
-        long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
-        long found = seen.result();
-        boolean leavesPagesUndecided = min < found && found < max;
-        if (seen.mayFail() || leavesPagesUndecided) {
-            return memory;
-        }
-        if (found != min && found != max) {
-            List<Long> allowed = LongStream.rangeClosed(min, max).boxed().toList();
-            throw new Violation(
-                    new Violation.Mismatch(
-                            Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, allowed),
-                    "write-protected pages: found " + Errno.text(found) + ", expected " + min
-                            + (min < max ? " to " + max : ""));
-        }
-        boolean undecidedAreProtected = found == max;
-        return memory.withEachPageChanged(call.range(), page -> {
-            Set<PageValue> remaining = Sets.filter(
-                    page.valuesAfterPossibleReclaim(), value -> value.writeProtected() == undecidedAreProtected);
-            // If no value remains, the page was already known to be in the other state, and stays as it is.
-            return remaining.isEmpty() ? page : new Page(page.vma(), remaining);
-        });
-    }
-
-    /**
-     * Checks that a scan has found at least the pages that were certainly written: unprotected private pages that are
-     * not all zeros.
-     */
-    private static Memory judgeScan(Memory memory, Call call, Observation seen) throws Violation {
-        long written = IntStream.range(0, call.len())
-                .mapToObj(i -> memory.firstPageOf(call.range().page(i)).valuesAfterPossibleReclaim())
-                .filter(WriteProtection::wasCertainlyWritten)
-                .count();
-        long leastResult = seen.mayFail() ? 0 : written;
-        if (seen.result() < leastResult) {
-            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), written);
-        }
-        return memory;
-    }
-
-    private static boolean wasCertainlyWritten(Set<PageValue> values) {
-        return !Sets.any(values, value -> value.writeProtected() || value.hasNoPrivateData());
-    }
-
-    private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
-        return IntStream.range(0, range.len())
-                .filter(i -> Sets.any(
-                        memory.firstPageOf(range.page(i)).valuesAfterPossibleReclaim(),
-                        value -> value.writeProtected() == writeProtected))
-                .count();
     }
 }

@@ -10,9 +10,6 @@ import static dev.pagetwin.checker.common.result.VerdictRow.when;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.VerdictRow;
 import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
 import java.util.List;
 import java.util.function.Predicate;
 

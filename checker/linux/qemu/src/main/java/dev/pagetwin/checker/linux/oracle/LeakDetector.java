@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.checker.linux.guest.observe.HarmlessDrifts;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.observe.Usage;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -100,7 +101,7 @@ public final class LeakDetector {
         Usage drift = first.usage().since(usageWithoutCalls(referenceSetup));
         // Some programs move a counter for good reasons. Drop those counters.
         for (Program program : programs) {
-            drift.counters().keySet().removeIf(counter -> !counter.revealsLeakIn(program));
+            drift.counters().keySet().removeIf(counter -> HarmlessDrifts.isPossible(counter, program));
         }
         if (maxReadings <= 1 || !hasAnyCounter(drift, needsConfirmation)) {
             return CounterReading.of(drift);

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.check.LitmusDesigns.AddedColumns;
 import dev.pagetwin.checker.litmus.verdict.ColumnResult;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.litmus.verdict.JointOutcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -21,10 +21,10 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.UnmetClaim;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
+import dev.pagetwin.checker.litmus.verdict.ModelLimits;
+import dev.pagetwin.checker.litmus.verdict.OpenClaim;
+import dev.pagetwin.checker.litmus.verdict.Outcomes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,7 +106,7 @@ record LitmusReporter(
                 unmetClaims,
                 table.tested().results().runs(),
                 triage.hasEndedEarly(),
-                LitmusEvidence.ModelLimits.NONE));
+                ModelLimits.NONE));
     }
 
     /** The failed result of a test in which a run has met a new bug. */

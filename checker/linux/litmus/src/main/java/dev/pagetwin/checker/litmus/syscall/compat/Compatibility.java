@@ -3,12 +3,9 @@ package dev.pagetwin.checker.litmus.syscall.compat;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
-import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
 import java.util.List;
 import java.util.Set;
@@ -19,13 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * on the unpatched kernel, the <em>base</em>. A call that works on the base must not raise a signal, return an
  * error, or read other data or tags. Nor may a call accept a tagged address that the base refuses.
  *
- * <p>A {@link Mismatch} describes a difference: {@code found()} is the value on the patched kernel, and
- * {@link #baseValue} gives the value on the base. Some differences are the kernel's free choice, such as whether a page
- * of zeros is populated. {@link AcceptableDifferences} lists those.
- *
- * <p>{@code MADV_HWPOISON} simulates a hardware error in a page frame, which is then <em>poisoned</em>. The patched
- * kernel may report such a page as lost although the base has kept it. But it must not let a process read the poisoned
- * frame. {@link MemoryFailure} checks both.
+ * <p>Some differences are the kernel's free choice, such as whether a page of zeros is populated.
+ * {@link AcceptableDifferences} lists those. {@link MemoryFailure} has the rules for pages that {@code MADV_HWPOISON}
+ * has poisoned, that is, marked as hit by a hardware error.
  */
 public final class Compatibility {
     /**
@@ -83,30 +76,25 @@ public final class Compatibility {
             Program program, List<Observation> base, List<Observation> patched, int callCount) {
         for (int i = 0; i < callCount; i++) {
             Call call = program.calls().get(i);
-            Mismatch difference =
+            Mismatch mismatch =
                     mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
-            if (difference == null) {
+            if (mismatch == null) {
                 continue;
             }
-            if (newlyAcceptsTaggedAddress(call, difference)) {
-                String refusal =
-                        difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(baseValue(difference)) : "";
-                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
-                        .inCall(i);
+            CallDifference difference = new CallDifference(call, mismatch);
+            if (difference.newlyAcceptsTaggedAddress()) {
+                return new Violation(mismatch, difference.describeRegression()).inCall(i);
             }
             // Unlike other acceptable differences, a different count of pages does not end the comparison.
-            if (differsOnlyInPageCount(call, difference)) {
+            if (difference.isOnlyInPageCount()) {
                 continue;
             }
             Program upToCall = program.firstCalls(i + 1);
-            // isAcceptable needs only this call's observation on the base. It needs the patched kernel's whole run,
-            // because it may let the specification judge that run.
-            Observation thisCallOnBase = base.get(i);
-            if (AcceptableDifferences.isAcceptable(upToCall, thisCallOnBase, patched, difference)
-                    || MemoryFailure.isReportedLoss(upToCall, call, difference)) {
+            if (AcceptableDifferences.isAcceptable(difference, upToCall, base.get(i), patched)
+                    || MemoryFailure.isReportedLoss(upToCall, call, mismatch)) {
                 return null;
             }
-            return new Violation(difference, message(call, difference)).inCall(i);
+            return new Violation(mismatch, difference.describeRegression()).inCall(i);
         }
         return null;
     }
@@ -119,35 +107,6 @@ public final class Compatibility {
         return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
     }
 
-    /** Whether the patched kernel has accepted a tagged address that the base has refused. */
-    public static boolean newlyAcceptsTaggedAddress(Call call, Mismatch difference) {
-        if (!call.tagsAddress()) {
-            return false;
-        }
-        return switch (difference.kind()) {
-            case WRONG_RESULT -> baseValue(difference) < 0 && difference.found() >= 0;
-            // The faults differ and the patched kernel has none, so the base has faulted.
-            case WRONG_FAULT -> difference.found() == Fault.NONE.ordinal();
-            default -> false;
-        };
-    }
-
-    /** Whether two results differ only in how many pages the kernel has chosen to move or to keep. */
-    private static boolean differsOnlyInPageCount(Call call, Mismatch difference) {
-        boolean failsOnPatchedKernel = difference.found() < 0;
-        if (failsOnPatchedKernel) {
-            return false;
-        }
-        if (call.type() == CallType.MIGRATE) {
-            // Migration may leave any page where it is, and move_pages() returns the number of such pages.
-            return true;
-        }
-        // INSPECT walks over a range and returns a number of pages. That number is the kernel's choice, except that a
-        // read of pagemap must not return fewer entries than on the base.
-        boolean succeedsOnBase = baseValue(difference) >= 0;
-        return call.type() == CallType.INSPECT && succeedsOnBase && !isShortRead(call, difference);
-    }
-
     /**
      * Whether a call reads pagemap. That file has an entry for every page, mapped or not, and the call returns their
      * number.
@@ -158,31 +117,11 @@ public final class Compatibility {
 
     /** Whether a read of pagemap has returned fewer entries than on the base. */
     public static boolean isShortRead(Call call, Mismatch difference) {
-        return readsPagemap(call) && difference.found() >= 0 && difference.found() < baseValue(difference);
+        return new CallDifference(call, difference).isShortRead();
     }
 
-    /**
-     * Describes a regression for the report. A wrong result here is always a short read of pagemap, or an error where
-     * the base succeeds. A wrong fault is always one that the base did not have. {@link AcceptableDifferences} has
-     * accepted all other differences in results and faults.
-     */
-    private static String message(Call call, Mismatch difference) {
-        if (isShortRead(call, difference)) {
-            return "read " + difference.found() + " entries, and " + baseValue(difference) + " on the base";
-        }
-        String page = "page " + (call.firstPage() + difference.page());
-        return switch (difference.kind()) {
-            case WRONG_RESULT -> "returned " + Errno.text(difference.found()) + ", and succeeds on the base";
-            case WRONG_FAULT ->
-                page + ": got " + Violation.text(difference.foundFault()) + ", and no fault on the base";
-            default ->
-                page + ", granule " + difference.granule() + ": read " + difference.found() + ", and "
-                        + baseValue(difference) + " on the base";
-        };
-    }
-
-    /** The value on the base, where the patched kernel has {@code difference.found()}. */
-    static long baseValue(Mismatch difference) {
-        return difference.allowed().get(0);
+    /** Whether the patched kernel has accepted a tagged address that the base has refused. */
+    public static boolean newlyAcceptsTaggedAddress(Call call, Mismatch difference) {
+        return new CallDifference(call, difference).newlyAcceptsTaggedAddress();
     }
 }

@@ -74,7 +74,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** The folio order of a contpte block. */
     public int contOrder() {
-        return Integer.numberOfTrailingZeros(Capabilities.blockPages(pageSize));
+        return Integer.numberOfTrailingZeros(blockPages(pageSize));
     }
 
     /** The folio order of a PMD mapping. */

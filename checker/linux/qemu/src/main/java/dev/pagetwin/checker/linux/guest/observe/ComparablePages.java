@@ -44,7 +44,7 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
     }
 
     private static boolean reportsPages(Call call) {
-        return !PageState.pagesReportedBy(call).isEmpty();
+        return !PageReports.pagesReportedBy(call).isEmpty();
     }
 
     private void addInternal(int callNumber, GuestState state) {

@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.Optional;
 
@@ -86,7 +82,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
      * Returns the leak counter with this {@link #name}, as a counterexample records it. {@code pageSize} is in bytes.
      */
     public static Optional<LeakCounter> named(String name, int pageSize) {
-        return Optional.ofNullable(CounterCatalog.of(pageSize).named(name));
+        return Optional.ofNullable(CounterNames.find(name, CounterCatalog.of(pageSize)));
     }
 
     /** Whether the leak counter with this name may drift for a few runs on a correct kernel. */
@@ -110,12 +106,16 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Whether this is a <em>primary</em> counter, one of those that {@link CounterSums} defines for a resource such as
-     * swap slots. One leak moves many counters of the kernel. So the report shows only the primary counters, unless
-     * none of them has drifted.
+     * Whether the report shows this counter by preference. One leak moves many counters of the kernel, and the others
+     * are shown only if no primary counter has drifted. The primary counters are the rises of the {@link CounterSums},
+     * such as "swap slots", and the falls that have a name of their own, such as "releases of hugetlb reservations".
      */
     public boolean isPrimary() {
-        return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
+        if (direction == Direction.DOWN) {
+            return CounterSums.NAMED_FALLS.containsKey(quantity);
+        }
+        return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).sums().stream()
+                .anyMatch(sum -> sum.quantity().equals(quantity));
     }
 
     /**
@@ -124,35 +124,6 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
      */
     public boolean needsRepetition() {
         return type != Type.BALANCED || !isPrimary();
-    }
-
-    /** Whether a drift of this counter means a leak in this program. Some programs move it on a correct kernel too. */
-    public boolean revealsLeakIn(Program program) {
-        Call setup = program.setup(); // the program's settings
-        String path = terms.get(0).path();
-        // A hwpoisoned page is uncharged while it is still in a cache, so it stays in its cgroup's statistics for ever.
-        if (path.endsWith("memory.stat")
-                && program.calls().stream().anyMatch(call -> call.type() == CallType.HWPOISON)) {
-            return false;
-        }
-        // A file on disk, or swap on a loop device, fills the page cache for as long as there is memory.
-        if (quantity.equals("nr_file_pages in vmstat") && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
-            return false;
-        }
-        // If a racing thread holds the lock of a slot that is freed, zram keeps the slot's page until the slot is
-        // reused.
-        if (path.startsWith(CounterCatalog.ZRAM) && direction == Direction.UP && program.uses(Arg.RACE)) {
-            return false;
-        }
-        // A hugetlb program has no THP, but released kernels count some hugetlb pages in the statistics for THPs of the
-        // same size.
-        if (setup.has(Arg.HUGETLB) && path.startsWith(CounterCatalog.THP)) {
-            return false;
-        }
-        // With the setting KMEM, kernel memory is charged to cgroups. Each new slab then allocates a kmalloc object for
-        // its cgroup pointers, which lives as long as the slab. Also, objects that stay in a cache stay charged.
-        boolean movedByCharging = quantity.startsWith("kmalloc-") || quantity.equals(CounterSums.REMOVED_CHARGES);
-        return !(setup.has(Arg.KMEM) && movedByCharging);
     }
 
     /** Whether this counts the objects of a slab cache, which requires {@code CONFIG_SLUB_DEBUG}. */

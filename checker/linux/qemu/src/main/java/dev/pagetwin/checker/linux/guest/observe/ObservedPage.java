@@ -6,11 +6,9 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * One page of a test program, as the program's call {@code observe} has reported it. This class derives the page's
@@ -22,8 +20,8 @@ import java.util.Set;
  * false.
  *
  * @param program the program's calls, up to and including the {@code observe}
- * @param state the page's bits from its PTE, pagemap and kpageflags. It also has the result of mincore(2), which is
- *     called "resident"
+ * @param state the page's bits from its PTE, pagemap and kpageflags. {@code state.has("present")} says that a PTE maps
+ *     a frame, and {@code state.has("resident")} that mincore(2) finds the page in memory
  * @param descriptor the raw value of the page's PTE, or of its PMD mapping
  * @param frameOrSwapEntry as pagemap encodes it
  * @param order the order of the page's folio; negative if the kernel lacks the files pagemap and kpageflags
@@ -36,18 +34,6 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
      * like.
      */
     private static final int SWAP_DEVICES = 16;
-
-    /** The calls that never start a read from swap. */
-    private static final Set<CallType> NEVER_SWAP_IN = EnumSet.of(
-            CallType.PAGEOUT,
-            CallType.RECLAIM,
-            CallType.SLEEP,
-            CallType.OBSERVE,
-            CallType.FORK,
-            CallType.EXIT,
-            CallType.MREMAP,
-            CallType.MUNMAP,
-            CallType.DONTNEED);
 
     /** The pages that the call with this number, counted from 1, has reported. No page is listed twice. */
     public static List<ObservedPage> of(Program program, Trace trace, int number) {
@@ -77,96 +63,36 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return Call.of(type).with(Arg.MM, state.mm()).with(Arg.VA, state.page());
     }
 
-    /** Whether the PTE refers to a swap slot. */
-    public boolean hasSwapEntry() {
-        return state.has("swapped") && (frameOrSwapEntry & SWAP_TYPE_MASK) < SWAP_DEVICES;
-    }
-
-    /**
-     * Whether the page has an empty PTE, but may lie in a mapping of the program's file. The file can then hold the
-     * page's data in a frame or a swap slot.
-     */
-    public boolean mayBeOnlyInFile() {
-        // mincore(2) returns an error for an address without a VMA.
-        boolean hasVma = state.resident() >= 0;
-        if (state.has("present") || hasSwapEntry() || !hasVma) {
-            return false;
-        }
-        // After an mremap, a mapping of the file may be anywhere.
-        boolean mayHaveMoved = program.calls().stream().anyMatch(call -> call.type() == CallType.MREMAP);
-        return program.calls().stream()
-                .filter(ObservedPage::mapsFile)
-                .anyMatch(mmap -> mayHaveMoved || isInRangeOf(mmap));
-    }
-
-    /** Whether a call is an mmap of the file. An anonymous mapping has {@code map=anon} instead. */
-    private static boolean mapsFile(Call call) {
-        return call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private");
-    }
-
-    /** Whether the kernel lacks the files pagemap and kpageflags. */
-    private boolean lacksPagemap() {
-        return order < 0;
-    }
-
-    private boolean isInRangeOf(Call call) {
-        return call.va() <= state.page() && state.page() < call.range().end();
-    }
-
-    /**
-     * Whether the page is not mapped, but may have a frame in the swap cache or the page cache. mincore(2) finds such a
-     * frame only if it is up to date. So two more cases count: a frame that is still being read from swap, and a frame
-     * of the file, which fallocate(2) may have left uninitialised.
-     */
-    public boolean mayHaveUnmappedFrame() {
-        boolean mayBeUnderRead = hasSwapEntry() && mayBeReadingSwap();
-        return !state.has("present") && (state.has("resident") || mayBeUnderRead || mayBeOnlyInFile());
-    }
-
-    /**
-     * Whether a read from swap may still be in progress. For that, a page must first have been swapped out, and a call
-     * must then have started to read it back.
-     */
-    private boolean mayBeReadingSwap() {
-        if (program.setup().is(Arg.SWAP, "zram")) {
-            return false; // zram reads synchronously
-        }
-        // A cgroup limit or a special RAM size can cause memory pressure, so reclaim may run at any time. Otherwise
-        // only calls such as pageout swap pages out. They are among the calls that are "invisible to the process",
-        // which means that they leave its data, tags and VMAs unchanged.
-        boolean maybeSwappedOut = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
-        for (Call call : program.calls()) {
-            CallType type = call.type();
-            maybeSwappedOut |= type.isInvisibleToProcess() && type != CallType.OBSERVE;
-            if (maybeSwappedOut && !NEVER_SWAP_IN.contains(type)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** The facts of the page's PTE, pagemap entry and frame, by name. Those that could not be read are unknown. */
     public Map<String, String> facts() {
-        Map<String, String> ofPagemap = state.pagemapFacts();
-        Map<String, String> ofFrame = frameFacts(state.has("present"));
+        Map<String, String> facts = state.pteFacts(descriptor);
+        facts.putAll(pagemapFactsOrUnknown());
+        facts.putAll(frameFactsOrUnknown());
+        facts.put("resident", state.has("resident") ? RunOutcome.YES : RunOutcome.NO);
+        return facts;
+    }
+
+    private Map<String, String> pagemapFactsOrUnknown() {
+        Map<String, String> facts = state.pagemapFacts();
         if (lacksPagemap()) {
-            ofPagemap.replaceAll((name, value) -> RunOutcome.UNKNOWN);
+            facts.replaceAll((name, value) -> RunOutcome.UNKNOWN);
         }
         // For small hugetlb pages, pagemap's "exclusive" bit is unreliable.
-        if (!PageState.reportsSharing(program) && state.has("present")) {
-            ofPagemap.put("exclusive", RunOutcome.UNKNOWN);
+        if (!PageReports.isSharingReliable(program) && state.has("present")) {
+            facts.put("exclusive", RunOutcome.UNKNOWN);
         }
+        return facts;
+    }
+
+    private Map<String, String> frameFactsOrUnknown() {
+        Map<String, String> facts = frameFacts(/* hasFrame= */ state.has("present"));
         if (lacksPagemap() || mayHaveUnmappedFrame()) {
-            ofFrame.replaceAll((name, value) -> RunOutcome.UNKNOWN);
+            facts.replaceAll((name, value) -> RunOutcome.UNKNOWN);
         }
         // A swapped-out page that mincore(2) finds in memory must be in the swap cache.
         if (hasSwapEntry() && state.has("resident")) {
-            ofFrame.put("swapcache", RunOutcome.YES);
+            facts.put("swapcache", RunOutcome.YES);
         }
-        Map<String, String> facts = state.pteFacts(descriptor);
-        facts.putAll(ofPagemap);
-        facts.putAll(ofFrame);
-        facts.put("resident", state.has("resident") ? RunOutcome.YES : RunOutcome.NO);
         return facts;
     }
 
@@ -197,5 +123,38 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         }
         // move_pages(2) has returned an error. That is expected for the zero page and for a special PTE.
         return state.has("zero") || state.has("special") ? RunOutcome.NOTHING : RunOutcome.UNKNOWN;
+    }
+
+    /** Whether the kernel lacks the files pagemap and kpageflags. */
+    private boolean lacksPagemap() {
+        return order < 0;
+    }
+
+    /**
+     * Whether the page is not mapped, but may have a frame in the swap cache or the page cache. mincore(2) finds such a
+     * frame only if it is up to date. So two more cases count: a frame that is still being read from swap, and a frame
+     * of the file, which fallocate(2) may have left uninitialised.
+     */
+    public boolean mayHaveUnmappedFrame() {
+        boolean mayBeUnderRead = hasSwapEntry() && EarlierCalls.mayBeReadingSwap(program);
+        return !state.has("present") && (state.has("resident") || mayBeUnderRead || mayBeOnlyInFile());
+    }
+
+    /** Whether the PTE refers to a swap slot. */
+    public boolean hasSwapEntry() {
+        return state.has("swapped") && (frameOrSwapEntry & SWAP_TYPE_MASK) < SWAP_DEVICES;
+    }
+
+    /**
+     * Whether the page has an empty PTE, but may lie in a mapping of the program's file. The file can then hold the
+     * page's data in a frame or a swap slot.
+     */
+    public boolean mayBeOnlyInFile() {
+        // mincore(2) returns an error for an address without a VMA.
+        boolean hasVma = state.resident() >= 0;
+        if (state.has("present") || hasSwapEntry() || !hasVma) {
+            return false;
+        }
+        return EarlierCalls.mayHaveMappedFileAt(program, state.page());
     }
 }

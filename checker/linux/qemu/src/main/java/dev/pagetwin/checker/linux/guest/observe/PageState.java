@@ -2,18 +2,14 @@ package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -38,17 +34,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final NamedBits PTE = PteSummary.BITS;
 
     /** The bits of a pagemap entry that are kept, each as name=position. */
-    private static final NamedBits PAGEMAP =
+    static final NamedBits PAGEMAP =
             NamedBits.parse("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
-
-    /** The pagemap bit which says that only this process maps the page. */
-    private static final long EXCLUSIVE = 1L << 56;
-
-    /**
-     * The order of a PMD mapping with 4 KB pages. With any page size, a hugetlb page of a lower order is mapped by
-     * contiguous PTEs, and not by a PMD.
-     */
-    private static final int MIN_PMD_ORDER = 9;
 
     /** The bits of kpageflags that do not change merely because a page ages in the LRU lists. */
     private static final String AGE_INDEPENDENT_BITS =
@@ -58,7 +45,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final NamedBits AGE_INDEPENDENT_FLAGS = NamedBits.parse(AGE_INDEPENDENT_BITS);
 
     /** All bits of kpageflags that are kept. */
-    private static final NamedBits FLAGS =
+    static final NamedBits FLAGS =
             NamedBits.parse(AGE_INDEPENDENT_BITS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
 
     /** The flags that are set only while I/O is in flight. */
@@ -71,74 +58,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * @param callNumber counted from 1
      */
     public static List<PageState> of(Program program, Trace trace, int callNumber) {
-        // The trace has a fixed number of words for each reported page, and the raw page table entries separately.
-        long[] words = trace.pageStates(callNumber);
-        long[] descriptors = trace.pageTables(callNumber);
-        if (words == null || descriptors == null) {
-            return List.of();
-        }
-        Call call = program.calls().get(callNumber - 1);
-        // Drop the exclusive bit where the kernel does not report it reliably.
-        long pagemapMask = reportsSharing(program) ? PAGEMAP.allBits() : PAGEMAP.allBits() & ~EXCLUSIVE;
-        int hugetlbOrder = program.setup().get(Arg.HUGETLB);
-        List<PageState> states = new ArrayList<>();
-        List<Integer> pages = pagesReportedBy(call);
-        for (int i = 0; i < Math.min(pages.size(), words.length / RawPageState.WORDS); i++) {
-            int page = pages.get(i);
-            // A program on hugetlb counts in huge pages, but the trace has one descriptor for each base page.
-            int firstBasePage = page << hugetlbOrder;
-            RawPageState raw = RawPageState.nth(words, i);
-            states.add(new PageState(
-                    call.mm(),
-                    page,
-                    PteSummary.of(descriptors[firstBasePage]),
-                    raw.pagemap() & pagemapMask,
-                    raw.flags() & FLAGS.allBits(),
-                    raw.mapcount(),
-                    raw.resident(),
-                    raw.node()));
-        }
-        return states;
-    }
-
-    /**
-     * Returns the pages whose states a call reports. An {@code observe} call normally reports the first, the middle and
-     * the last page of its range. With the argument {@code view=each}, it reports every page of the range. With any
-     * other {@code view}, and for all other calls, the list is empty.
-     */
-    public static List<Integer> pagesReportedBy(Call call) {
-        if (call.is(Arg.VIEW, "each")) {
-            return IntStream.range(call.va(), call.va() + call.len()).boxed().toList();
-        }
-        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) ? samples(call.va(), call.len()) : List.of();
-    }
-
-    /**
-     * The pages that {@code observe} reports for the {@code len} pages from page {@code va} on: the first, the middle
-     * and the last. In a short range these may be the same page.
-     */
-    public static List<Integer> samples(int va, int len) {
-        return List.of(va, va + len / 2, va + len - 1);
-    }
-
-    /**
-     * Whether {@code pagemap} and {@code smaps} reliably tell private pages from shared ones. They are unreliable for
-     * hugetlb pages below PMD size, which a PTE table maps. The kernel's {@code hugetlb_pmd_shared()} treats that table
-     * as a PMD table, and reads its share count. A PTE table has no such count, so the function reads stale data.
-     */
-    static boolean reportsSharing(Program program) {
-        boolean usesHugetlb = program.setup().has(Arg.HUGETLB);
-        int hugetlbOrder = program.setup().get(Arg.HUGETLB);
-        return !usesHugetlb || hugetlbOrder >= MIN_PMD_ORDER;
-    }
-
-    /**
-     * The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported. Returns 0
-     * if the call has reported no page.
-     */
-    public static long frameOrSwapEntry(Trace trace, int callNumber) {
-        long[] words = trace.pageStates(callNumber);
-        return words == null ? 0 : RawPageState.nth(words, 0).frameOrSwapEntry();
+        return PageReports.decode(program, trace, callNumber);
     }
 
     /**
@@ -172,21 +92,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return new PageState(mm, page, pte, pagemap, flags & AGE_INDEPENDENT_FLAGS.allBits(), mapcount, resident, node);
     }
 
-    /**
-     * Returns the facts of this page as lines, such as {@code PTE write yes}. Of the page flags, only those
-     * that depend neither on LRU ageing nor on I/O are included.
-     */
-    Set<String> comparableFacts() {
-        Set<String> facts = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
-        PTE.facts(pte).forEach((name, value) -> facts.add("PTE " + name + " " + value));
-        PAGEMAP.facts(pagemap).forEach((name, value) -> facts.add("pagemap " + name + " " + value));
-        AGE_INDEPENDENT_FLAGS.facts(flags).forEach((name, value) -> {
-            if (!IO_FLAGS.contains(name)) {
-                facts.add("folio " + name + " " + value);
-            }
-        });
-        return facts;
-    }
+    // ---- The state as facts that a test can assert, such as young=yes. ObservedPage puts the three parts together.
 
     /**
      * Returns the bits of the page's PTE as facts. For a {@code PROT_NONE} page, {@link #pte} says only "not present".
@@ -207,6 +113,24 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         Map<String, String> facts = AGE_INDEPENDENT_FLAGS.facts(flags);
         // The ksm flag is unreliable: Linux 6.12 reports it for every anonymous page.
         facts.remove("ksm");
+        return facts;
+    }
+
+    // ---- The state as text, to compare a patched kernel with an unpatched one, and for reports.
+
+    /**
+     * Returns the facts of this page as lines, such as {@code PTE write yes}. Of the page flags, only those
+     * that depend neither on LRU ageing nor on I/O are included.
+     */
+    Set<String> comparableFacts() {
+        Set<String> facts = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
+        PTE.facts(pte).forEach((name, value) -> facts.add("PTE " + name + " " + value));
+        PAGEMAP.facts(pagemap).forEach((name, value) -> facts.add("pagemap " + name + " " + value));
+        AGE_INDEPENDENT_FLAGS.facts(flags).forEach((name, value) -> {
+            if (!IO_FLAGS.contains(name)) {
+                facts.add("folio " + name + " " + value);
+            }
+        });
         return facts;
     }
 

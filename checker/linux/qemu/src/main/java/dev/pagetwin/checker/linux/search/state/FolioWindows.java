@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.search.state;
 
-import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.observe.PageReports;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -97,7 +97,7 @@ record FolioWindows(Mapping mapping, Memory memory, List<Call> calls) {
 
     /** Returns the head, middle and tail page of a window. */
     static List<Range> samples(Range window) {
-        return PageState.samples(/* va= */ 0, window.len()).stream()
+        return PageReports.samples(/* va= */ 0, window.len()).stream()
                 .distinct()
                 .map(window::page)
                 .toList();

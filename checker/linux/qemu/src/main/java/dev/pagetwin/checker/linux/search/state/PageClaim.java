@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.search.state;
 
+import dev.pagetwin.checker.linux.guest.observe.PageReports;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import java.util.List;
 import java.util.Locale;
@@ -12,7 +13,7 @@ import java.util.Locale;
  * @param expected whether the page should have the property
  */
 public record PageClaim(Page page, String property, boolean expected) {
-    /** The positions of the pages in an observation; see {@link PageState#samples}. */
+    /** The positions of the pages in an observation; see {@link PageReports#samples}. */
     private static final int HEAD_SAMPLE = 0, MIDDLE_SAMPLE = 1, TAIL_SAMPLE = 2;
 
     /** The page of the folio that a claim is about. */

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
 import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
+import dev.pagetwin.checker.linux.guest.observe.PageReports;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
@@ -82,7 +83,7 @@ final class PageWords {
         AbstractPage fromPlugin =
                 stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
         this.folioOrder = ObservedPage.of(program, trace, callNumber).get(0).mappedOrder();
-        this.pfnOrSwapEntry = PageState.frameOrSwapEntry(trace, callNumber);
+        this.pfnOrSwapEntry = PageReports.frameOrSwapEntry(trace, callNumber);
         this.modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
         this.pluginState = fromPlugin == null ? null : stateAtCall;
     }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.observe.PageReports;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Memory;
@@ -92,11 +92,11 @@ final class FakePages {
     /** The words of {@code struct page_state} for each page that a call observes. */
     long[] observed(Call call) {
         if (hasFrames()) {
-            return PageState.pagesReportedBy(call).stream()
+            return PageReports.pagesReportedBy(call).stream()
                     .flatMapToLong(va -> withFrame(call.mm(), va))
                     .toArray();
         }
-        return PageState.pagesReportedBy(call).stream()
+        return PageReports.pagesReportedBy(call).stream()
                 .flatMapToLong(
                         va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0, flags == THP ? BLOCK_ORDER : 0))
                 .toArray();

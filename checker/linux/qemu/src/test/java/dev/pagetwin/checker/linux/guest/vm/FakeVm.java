@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
-import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.observe.PageReports;
 import dev.pagetwin.checker.linux.guest.vm.FakeBug.Effect;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -200,7 +200,7 @@ public final class FakeVm implements Vm {
     private static void observe(
             Answer answer, Program program, int index, FakePages pages, Map<String, Integer> events) {
         Call call = program.calls().get(index - 1);
-        if (!PageState.pagesReportedBy(call).isEmpty()) {
+        if (!PageReports.pagesReportedBy(call).isEmpty()) {
             int basePages = program.setup().get(Arg.PAGES) << program.setup().get(Arg.HUGETLB);
             answer.send(Protocol.Message.PAGE_STATES, index, pages.observed(call));
             answer.send(Protocol.Message.PAGE_TABLES, index, pages.descriptors(call.mm(), basePages));

@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Direction;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+
+/**
+ * Lists the cases in which a {@link LeakCounter} keeps moving on a correct kernel while a test program is repeated.
+ * Such a drift is no leak.
+ */
+public final class HarmlessDrifts {
+    private HarmlessDrifts() {}
+
+    /** Whether this program may make the counter drift on a correct kernel. */
+    public static boolean isPossible(LeakCounter counter, Program program) {
+        Call setup = program.setup(); // the program's settings
+        String quantity = counter.quantity();
+        String path = counter.terms().get(0).path();
+        // A hwpoisoned page is uncharged while it is still in a cache, so it stays in its cgroup's statistics for ever.
+        if (path.endsWith("memory.stat")
+                && program.calls().stream().anyMatch(call -> call.type() == CallType.HWPOISON)) {
+            return true;
+        }
+        // A file on disk, or swap on a loop device, fills the page cache for as long as there is memory.
+        if (quantity.equals("nr_file_pages in vmstat") && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
+            return true;
+        }
+        // If a racing thread holds the lock of a slot that is freed, zram keeps the slot's page until the slot is
+        // reused.
+        if (path.startsWith(SysfsCounters.ZRAM) && counter.direction() == Direction.UP && program.uses(Arg.RACE)) {
+            return true;
+        }
+        // A hugetlb program has no THP, but released kernels count some hugetlb pages in the statistics for THPs of the
+        // same size.
+        if (setup.has(Arg.HUGETLB) && path.startsWith(SysfsCounters.THP)) {
+            return true;
+        }
+        // With the setting KMEM, kernel memory is charged to cgroups. Each new slab then allocates a kmalloc object for
+        // its cgroup pointers, which lives as long as the slab. Also, objects that stay in a cache stay charged.
+        boolean movedByCharging = quantity.startsWith("kmalloc-") || quantity.equals(CounterSums.REMOVED_CHARGES);
+        return setup.has(Arg.KMEM) && movedByCharging;
+    }
+}
