@@ -110,7 +110,7 @@ final class StateList {
         Program buildAndReport = space.program(space.observation(/* withCounters= */ false));
         Program program = buildAndReport.followedBy(space.readBack());
         // The program pauses at its end. If it did not get that far, the state could not be built.
-        Outcome outcome = runner.pauseAfter(/* earlier= */ null, program);
+        Outcome outcome = runner.pauseAfter(program);
         if (!outcome.isPaused()) {
             return List.of();
         }

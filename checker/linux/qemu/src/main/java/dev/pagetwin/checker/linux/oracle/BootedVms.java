@@ -115,15 +115,10 @@ final class BootedVms {
         return !programs.isEmpty() && programs.equals(snapshotPrograms);
     }
 
-    /**
-     * Takes a snapshot of a paused program.
-     *
-     * @param reusableOutcome the result of the program up to the pause; null if a later run of the same program must
-     *     not reuse this snapshot
-     */
-    void saveSnapshotOfPause(@Nullable Outcome reusableOutcome) {
+    /** Takes a snapshot of a paused program, and keeps its result so far, so that both can be reused. */
+    void saveSnapshotOfPause(Outcome outcome) {
         current().save();
-        pausedOutcome = reusableOutcome;
+        pausedOutcome = outcome;
     }
 
     /** The result so far of the program that is paused in the snapshot; null if there is no such pause to reuse. */

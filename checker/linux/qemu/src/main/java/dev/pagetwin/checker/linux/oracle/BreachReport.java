@@ -1,42 +1,30 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.describeEntry;
-import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.describeTlb;
-import static dev.pagetwin.checker.linux.oracle.wording.MmuPhrases.hex;
-
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.checker.linux.oracle.wording.BreachTimeline;
 import dev.pagetwin.checker.linux.oracle.wording.MmuPhrases;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;
-import dev.pagetwin.spec.monitor.MmuEvent.Filled;
-import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
-import dev.pagetwin.spec.monitor.MmuEvent.Stored;
-import dev.pagetwin.spec.monitor.MmuEvent.TagsFilled;
 import dev.pagetwin.spec.monitor.MmuRule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Writes the report of a breach: a kernel's violation of an {@link MmuRule}, such as break-before-make.
  *
- * <p>Every breach has a page table store at its centre. The report lists that store and the events around it (a flush
- * that falls short, the reuse of a frame, the return to user space) in numbered order. Each event has its description,
- * a line with the page table entry after it, a line with the translations that a TLB may then hold, and its kernel
- * stack. For example, without the stack:
+ * <p>The report numbers the events of the {@link BreachTimeline}: a page table store, and the events around it, such as
+ * a flush or the reuse of a frame. Each event has three lines, and then its kernel stack. For example, without the
+ * stack:
  *
  * <pre>
  * 1. a store clears the PTE of 0x1000 in ASID 2
  *    page table: nothing; was frame 0x4a2 dirty
  *    TLB may hold: frame 0x4a2 dirty
  * </pre>
- *
- * <p>Besides the store, a {@link Breach} may have a <i>shortfall</i>, which is the reason why no flush has removed the
- * old translation, and one <i>other</i> event that came too early or too late, such as the reuse of the frame.
  */
 public final class BreachReport {
     // The positions in a recorded stack.
@@ -80,36 +68,21 @@ public final class BreachReport {
     private final Function<MmuEvent, MmuTrace.Origin> origins;
 
     private final Symbols symbols;
-    private final MmuPhrases phrases;
-
-    /** The lines of the report so far. */
-    private final List<String> lines = new ArrayList<>();
-
-    /** The number of events in {@link #lines}. */
-    private int eventCount;
 
     private BreachReport(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         this.breach = breach;
         this.origins = origins;
         this.symbols = symbols;
-        this.phrases = new MmuPhrases(origins.apply(breach.store()).pageSize());
     }
 
     /** Returns the failure for a breach. Its title has the rule, and the function that made the wrong store. */
     static Failure of(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         BreachReport report = new BreachReport(breach, origins, symbols);
-        MmuTrace.Origin storeOrigin = origins.apply(breach.store());
-        MmuEvent other = breach.other();
-        int otherCall =
-                other == null ? storeOrigin.call() : origins.apply(other).call();
-        // The failure belongs to the later of the two events' calls. If an event lies outside the program's calls, the
-        // two cannot be ordered, and the other event counts.
-        boolean isOutsideCalls = otherCall == Failure.NO_CALL || storeOrigin.call() == Failure.NO_CALL;
-        int call = isOutsideCalls ? otherCall : Math.max(otherCall, storeOrigin.call());
+        long[] stackOfStore = origins.apply(breach.store()).stack();
         return Failure.ofBreach(
                 breach.rule().title(),
-                symbols.function(storeOrigin.stack()[PROGRAM_COUNTER]),
-                call,
+                symbols.function(stackOfStore[PROGRAM_COUNTER]),
+                report.callToBlame(),
                 report.message(),
                 report.detail());
     }
@@ -120,6 +93,19 @@ public final class BreachReport {
      */
     public static List<Event> events(String detail) {
         return EVENT.matcher(detail).results().map(Event::of).toList();
+    }
+
+    /** Returns the number of the test program's call that has completed the breach. */
+    private int callToBlame() {
+        int storeCall = origins.apply(breach.store()).call();
+        MmuEvent otherEvent = breach.other(); // such as the reuse of the frame
+        if (otherEvent == null) {
+            return storeCall;
+        }
+        int otherCall = origins.apply(otherEvent).call();
+        // The later call counts. If an event lies outside the program's calls, the two cannot be ordered.
+        boolean canOrder = otherCall != Failure.NO_CALL && storeCall != Failure.NO_CALL;
+        return canOrder ? Math.max(otherCall, storeCall) : otherCall;
     }
 
     /** Returns the one-line message of the failure. */
@@ -147,89 +133,26 @@ public final class BreachReport {
         };
     }
 
-    /** Returns the text of the report: the numbered events before, at and after the central store. */
+    /** Returns the text of the report: the numbered events, each with its stack. */
     private String detail() {
-        Stored store = breach.store();
-        addEventBeforeStore(describeEntry(store.was()));
-        addEvent(
-                store,
-                phrases.describeStore(store, breach.rule()),
-                describeEntry(store.now()) + "; was " + describeEntry(store.was()),
-                describeTlb(store.was(), store.now()));
-        // If the second event of the breach is the store itself, the store alone breaks the rule, and nothing follows.
-        if (breach.other() != store) {
-            addEventsAfterStore(store);
+        MmuPhrases phrases = new MmuPhrases(origins.apply(breach.store()).pageSize());
+        List<String> lines = new ArrayList<>();
+        int number = 0;
+        for (BreachTimeline.Item item : BreachTimeline.of(breach, phrases)) {
+            number++;
+            lines.add(number + ". " + item.description());
+            lines.add(TABLE_LABEL + item.table());
+            lines.add(TLB_LABEL + item.tlb());
+            MmuEvent event = item.event();
+            if (event != null) {
+                lines.addAll(stackLines(origins.apply(event).stack()));
+            }
         }
         return String.join("\n", lines);
     }
 
-    /**
-     * Adds the event before the store, which only a breach of the two rules on tags has. Either the frame got new data
-     * but no tags before it was mapped, or it got tags but no barrier. {@code oldEntry} describes the page table entry
-     * before the store.
-     */
-    private void addEventBeforeStore(String oldEntry) {
-        MmuEvent other = breach.other();
-        // If a flush has fallen short, new data means that the frame is reused. That happens after the store.
-        if (breach.shortfall() == null && other instanceof Filled fill) {
-            addEvent(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
-        } else if (breach.rule() == MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
-            addEvent(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", oldEntry, oldEntry);
-        }
-    }
-
-    /** Adds the flush that falls short, and the event that completes the breach. */
-    private void addEventsAfterStore(Stored store) {
-        MmuEvent other = breach.other();
-        Breach.Shortfall shortfall = breach.shortfall();
-        String table = describeEntry(store.now());
-        String staleTlb = describeTlb(store.was(), store.now());
-        if (shortfall != null) {
-            Invalidated flush = breach.flush();
-            addEvent(flush, phrases.describeShortfall(shortfall, flush), table, staleTlb);
-        }
-        if (other instanceof Stored second) {
-            // A second store has come too early. The old translation can still be in a TLB only if a flush has fallen
-            // short.
-            Descriptor staleEntry = shortfall == null ? null : store.was();
-            addEvent(
-                    second,
-                    phrases.describeStore(second, breach.rule()),
-                    describeEntry(second.now()),
-                    describeTlb(staleEntry, second.now()));
-        } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
-            // The tags are written only after the frame is mapped. For BARRIER_AFTER_TAGS they are written before the
-            // store, and addEventBeforeStore() has added that event.
-            addEvent(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
-        } else if (shortfall != null) {
-            addEvent(other, describeDeadline(other), table, staleTlb);
-        }
-    }
-
-    /** Describes the event before which the flush should have been complete. */
-    private String describeDeadline(@Nullable MmuEvent event) {
-        if (event instanceof Filled fill) {
-            return "frame " + hex(fill.frame()) + " gets new data";
-        }
-        if (event instanceof MmuEvent.Recycled freed) {
-            return "frame " + hex(freed.frame()) + " is freed";
-        }
-        if (event instanceof MmuEvent.Idle) {
-            return "the thread sleeps";
-        }
-        return breach.rule() == MmuRule.OWED_FLUSH_IS_AWAITED
-                ? "another thread revokes access and returns to user space"
-                : "the thread returns to user space";
-    }
-
-    /**
-     * Appends an event, with the page table entry and the TLB's contents after it, and with its stack. If {@code event}
-     * is null, as for a TLBI that is missing, there is no stack.
-     */
-    private void addEvent(@Nullable MmuEvent event, String description, String table, String tlb) {
-        eventCount++;
-        lines.addAll(List.of(eventCount + ". " + description, TABLE_LABEL + table, TLB_LABEL + tlb));
-        long[] stack = event == null ? new long[0] : origins.apply(event).stack();
+    private List<String> stackLines(long[] stack) {
+        List<String> lines = new ArrayList<>();
         for (int i = 0; i < stack.length; i++) {
             if (i == LINK_REGISTER && isLinkRegisterRedundant(stack)) {
                 continue;
@@ -237,6 +160,7 @@ public final class BreachReport {
             // As in arm64's own stack traces, (P) marks the program counter.
             lines.add("     " + symbols.frame(stack[i]) + (i == PROGRAM_COUNTER ? " (P)" : ""));
         }
+        return lines;
     }
 
     /**

@@ -11,22 +11,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One way in which a kernel has misbehaved while it ran a test program: a wrong value, a broken rule, a leak or a
  * crash.
  *
- * <p>The kind and the subject make up the {@linkplain #title title}, such as {@code WARNING in unuse_pte}, and identify
- * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
- * patch under test. A <i>leak counter</i> is a number in /proc or /sys that keeps moving if the kernel leaks.
+ * <p>For example, a warning in the third call has the kind {@code WARNING}, the subject {@code unuse_pte} and the call
+ * number 3. Kind and subject make up the {@linkplain #title title}, {@code WARNING in unuse_pte}, and identify the
+ * failure across runs. The other components describe one occurrence, and only some kinds of failure use each.
  *
- * @param subject for a crash, the function that crashed. For a leak, the name of the leak counter, such as a slab
- *     cache. For any other complaint on the console, the gist of its text. Empty for a wrong value
+ * @param subject what has failed, such as a function or a slab cache; see each {@link Kind}. Empty for a wrong value
  * @param call the number of the test program's call at which the failure showed, or {@link #NO_CALL}
  * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value that a process has observed, and what was expected; null for other failures
- * @param amount for a leak, how far each run moves the leak counter, as a positive number; 0 for other failures
+ * @param amount for a leak, how much each run leaks, as a positive number; 0 for other failures
  * @param raceStacks if the program has racing calls, the kernel stacks at the points where the threads switch;
  *     empty unless these stacks were recorded
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
- * @param counterFile if the kernel crashed while a leak counter was read, the path of that counter's file; else null.
- *     The path is copied into a generated C reproducer, so a path that would need quoting is replaced by null
+ * @param counterFile if the kernel crashed while the leak check read a file such as {@code /proc/slabinfo}, its path;
+ *     else null. See {@link CounterFileRemark}
  */
 public record Failure(
         Kind kind,
@@ -48,45 +47,17 @@ public record Failure(
     /** The words in a subject between the {@link #rule} and the function that broke it. */
     static final String IN_FUNCTION = " in ";
 
-    /** A failure without the stacks of its races, a broken rule or a counter file. */
-    public Failure(
-            Kind kind,
-            String subject,
-            int call,
-            String message,
-            String detail,
-            Violation.@Nullable Mismatch mismatch,
-            long amount) {
-        this(
-                kind,
-                subject,
-                call,
-                message,
-                detail,
-                mismatch,
-                amount,
-                /* raceStacks= */ List.of(),
-                /* rule= */ "",
-                /* counterFile= */ null);
-    }
-
-    /**
-     * The parts that decide whether two failures are the same. They name no task, CPU or address, since these vary
-     * between runs. Identities are compared to shrink a failing program, to group failures, and to compare two kernels.
-     */
-    public record Identity(Kind kind, String subject) {}
-
     /** The check that has noticed a failure. */
     public enum Source {
         /** The check of what a process has observed: results, data, tags and signals. */
         OBSERVATION,
-        /** The comparison with the kernel without the patch. */
+        /** The comparison with the <i>base</i>, which is the kernel without the patch. */
         BASE,
         /** The check of each PTE against its VMA. */
         PAGE_TABLES,
         /** The specification's invariants, on the state after a call. */
         INVARIANTS,
-        /** The leak counters. */
+        /** The leak counters: numbers in /proc and /sys that keep moving if the kernel leaks. */
         LEAK,
         /** The specification's rules for changing page tables and flushing TLBs, such as break-before-make. */
         MONITOR,
@@ -99,9 +70,7 @@ public record Failure(
         }
     }
 
-    /**
-     * The kind of failure, with the check that finds it and the words with which its title begins.
-     */
+    /** The kind of failure, with the check that finds it and the words with which its title begins. */
     public enum Kind {
         // The wrong values: a process has observed something that the specification does not allow. The names of these
         // kinds must equal the names in Violation.Kind.
@@ -140,13 +109,15 @@ public record Failure(
         INVARIANT(Source.INVARIANTS, ""),
         /** A broken rule for page tables and TLBs. The subject is "RULE in FUNCTION". */
         BREACH(Source.MONITOR, ""),
+
+        // The crashes. The subject is the function that has crashed.
         WARNING(Source.CRASH, "WARNING"),
         BUG(Source.CRASH, "BUG"),
         OOPS(Source.CRASH, "oops"),
         STALL(Source.CRASH, "stall"),
         /** A call of {@code dump_stack()}, whose caller is the subject. */
         STACK_DUMP(Source.CRASH, "stack dump"),
-        /** Any other complaint on the console, a panic included. */
+        /** Any other complaint on the console, a panic included. The subject is the gist of its text. */
         REPORT(Source.CRASH, "");
 
         private final Source source;
@@ -166,6 +137,36 @@ public record Failure(
         String titleWords() {
             return titleWords;
         }
+    }
+
+    /**
+     * The parts that decide whether two failures are the same. They name no task, CPU or address, since these vary
+     * between runs. Identities are compared to shrink a failing program, to group failures, and to compare two kernels.
+     */
+    public record Identity(Kind kind, String subject) {}
+
+    // Creating a failure.
+
+    /** A failure without the stacks of its races, a broken rule or a counter file. */
+    public Failure(
+            Kind kind,
+            String subject,
+            int call,
+            String message,
+            String detail,
+            Violation.@Nullable Mismatch mismatch,
+            long amount) {
+        this(
+                kind,
+                subject,
+                call,
+                message,
+                detail,
+                mismatch,
+                amount,
+                /* raceStacks= */ List.of(),
+                /* rule= */ "",
+                /* counterFile= */ null);
     }
 
     /** A failure that has no subject. */
@@ -215,13 +216,10 @@ public record Failure(
         return FailureTitles.parse(source, title);
     }
 
+    // Classifying and comparing failures.
+
     public Source source() {
         return kind.source;
-    }
-
-    /** The name of the failure, such as {@code lost tags} or {@code WARNING in unuse_pte}. */
-    public String title() {
-        return FailureTitles.format(kind, subject);
     }
 
     public Identity identity() {
@@ -265,6 +263,53 @@ public record Failure(
     public boolean includesCrash() {
         return kind.source.hasKernelStack() || !detail.isEmpty();
     }
+
+    // The texts for reports, from the shortest to the longest.
+
+    /** The name of the failure, such as {@code lost tags} or {@code WARNING in unuse_pte}. */
+    public String title() {
+        return FailureTitles.format(kind, subject);
+    }
+
+    /** The title, the call and the message on one line. */
+    public String text() {
+        if (kind == Kind.REPORT && message.startsWith(subject)) {
+            // For a REPORT, the title and the message both come from the kernel's console line. Here the message
+            // already starts with the title, so the title is not repeated.
+            return message + (call > NO_CALL ? ", at call " + call : "");
+        }
+        // If instead the title starts with the message, the message is not repeated.
+        boolean titleContainsMessage = kind == Kind.REPORT && subject.startsWith(message);
+        return title() + (call > NO_CALL ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
+    }
+
+    /**
+     * Returns paragraphs on the broken hardware rule: what harm it prevents, and where it is documented. Empty for any
+     * other failure.
+     */
+    public List<String> rationale() {
+        return HardwareRules.explain(rule);
+    }
+
+    /** The kernel's report, and then the stacks of the races. */
+    public String fullDetail() {
+        if (raceStacks.isEmpty()) {
+            return detail;
+        }
+        String report = detail.isEmpty() ? "" : detail.stripTrailing() + "\n";
+        return report + RACE_SECTION + "\n" + String.join("\n", raceStacks);
+    }
+
+    /** Returns the {@link #rationale} followed by the {@link #fullDetail}. */
+    public String explanation() {
+        StringBuilder text = new StringBuilder();
+        for (String paragraph : rationale()) {
+            Wrap.words("", paragraph).forEach(line -> text.append(line).append('\n'));
+        }
+        return text + fullDetail();
+    }
+
+    // Changed copies.
 
     /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
     Failure withoutCallNumber() {
@@ -316,45 +361,5 @@ public record Failure(
     public Failure withRaceStacks(List<String> lines) {
         return new Failure(
                 kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines), rule, counterFile);
-    }
-
-    /** The kernel's report, and then the stacks of the races. */
-    public String fullDetail() {
-        if (raceStacks.isEmpty()) {
-            return detail;
-        }
-        String report = detail.isEmpty() ? "" : detail.stripTrailing() + "\n";
-        return report + RACE_SECTION + "\n" + String.join("\n", raceStacks);
-    }
-
-    /**
-     * Returns paragraphs on the broken hardware rule: what harm it prevents, and where it is documented. Empty for any
-     * other failure.
-     */
-    public List<String> rationale() {
-        return HardwareRules.explain(rule);
-    }
-
-    /**
-     * Returns the {@link #rationale} followed by the {@link #fullDetail}, for the report that the user reads.
-     */
-    public String explanation() {
-        StringBuilder text = new StringBuilder();
-        for (String paragraph : rationale()) {
-            Wrap.words("", paragraph).forEach(line -> text.append(line).append('\n'));
-        }
-        return text + fullDetail();
-    }
-
-    /** The title, the call and the message on one line. */
-    public String text() {
-        if (kind == Kind.REPORT && message.startsWith(subject)) {
-            // For a REPORT, the title and the message both come from the kernel's console line. Here the message
-            // already starts with the title, so the title is not repeated.
-            return message + (call > NO_CALL ? ", at call " + call : "");
-        }
-        // If instead the title starts with the message, the message is not repeated.
-        boolean titleContainsMessage = kind == Kind.REPORT && subject.startsWith(message);
-        return title() + (call > NO_CALL ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
     }
 }

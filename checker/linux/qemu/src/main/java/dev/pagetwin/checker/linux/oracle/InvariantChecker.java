@@ -3,6 +3,9 @@ package dev.pagetwin.checker.linux.oracle;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
 import dev.pagetwin.checker.linux.guest.vm.Layout.Part;
+import dev.pagetwin.checker.linux.oracle.abstraction.CountAbstraction;
+import dev.pagetwin.checker.linux.oracle.abstraction.PmdAbstraction;
+import dev.pagetwin.checker.linux.oracle.abstraction.StateAbstraction;
 import dev.pagetwin.checker.linux.oracle.wording.GuestStatePhrases;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
@@ -72,7 +75,7 @@ final class InvariantChecker {
         }
         Machine machine = StateAbstraction.machine(guest);
         // The counts that the kernel keeps, such as map counts, which the invariants compare with the mappings.
-        Accounting accounting = StateAbstraction.accounting(guest, machine);
+        Accounting accounting = CountAbstraction.accounting(guest, machine);
         Failure failure = checkInvariants(machine, accounting);
         if (failure == null) {
             failure = checkPmdMappings(accounting);
@@ -117,7 +120,7 @@ final class InvariantChecker {
         for (Mapping mapping : guest.mappings()) {
             Checks checks = new Checks();
             if (mapping.pmd()) {
-                PMD_MAPS_ONE_FOLIO.judge(StateAbstraction.pmdMapping(mapping), accounting, checks);
+                PMD_MAPS_ONE_FOLIO.judge(PmdAbstraction.machine(mapping), accounting, checks);
             }
             addCounts(PMD_MAPS_ONE_FOLIO.name(), checks);
             if (!checks.broken().isEmpty()) {

@@ -12,22 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds leaks by repeating a list of test programs and watching the kernel's leak counters, such as the number of
- * objects in a slab cache. A <i>round</i> runs each program once, and a <i>reading</i> reads all counters. A program's
- * <i>setup</i> applies its settings, such as the swap device, before its calls are made.
+ * objects in a slab cache. A <i>round</i> runs each program once, and a <i>reading</i> reads all counters.
  *
  * <p>A counter <i>drifts</i> if it has moved between two readings. One drift proves nothing, since a cache may be
- * filling. So:
+ * filling. For example, let two counters be 100 on a kernel that has run no calls. After one, two and three rounds:
  *
- * <ol>
- *   <li>After the first round, the counters are compared with the <i>reference</i>: their values after a setup and no
- *       calls.
- *   <li>While some counter drifts, further rounds are run, and the counters are read again.
- *   <li>A counter that stands still once is no longer suspected. The counters that remain show a leak.
- * </ol>
+ * <ul>
+ *   <li>the first counter is 108, 110 and 110. It has stood still once, so it is no longer suspected;
+ *   <li>the second is 105, 107 and 110. It leaks, and is reported with its smallest drift, which is 2.
+ * </ul>
  *
  * <p>Like a {@link Runner}, the methods throw {@link Runner.Crash} if the kernel crashes before any call.
  */
@@ -51,26 +47,32 @@ public final class LeakDetector {
      */
     private static final int ROUNDS_PER_LATE_READING = 3;
 
+    /** Whether a counter still grows after many runs of the programs that raise it. */
+    public enum CacheGrowth {
+        STOPS,
+        CONTINUES,
+        /** The kernel has crashed or stalled before the last run. */
+        UNKNOWN
+    }
+
     private final Runner runner;
 
-    /** For each setup, the reference values of the counters. All detectors of a runner share this cache. */
-    private final Map<Call, Usage> usageBySetup;
+    /** The cache of {@link #countersWithoutCalls}. All detectors of a runner share it. */
+    private final Map<Call, Usage> countersBySetup;
 
     private final List<Program> programs;
+    private final LeakRounds rounds;
 
-    /** The setup of the last program. */
-    private final Call lastSetup;
-
-    LeakDetector(Runner runner, Map<Call, Usage> usageBySetup, List<Program> programs) {
+    LeakDetector(Runner runner, Map<Call, Usage> countersBySetup, List<Program> programs) {
         this.runner = runner;
-        this.usageBySetup = usageBySetup;
+        this.countersBySetup = countersBySetup;
         this.programs = programs;
-        this.lastSetup = programs.get(programs.size() - 1).setup();
+        this.rounds = new LeakRounds(runner, programs);
     }
 
     /** Resets the VM, runs the first round, and then does a {@linkplain #quickDriftAfterFirstRound quick check}. */
     public CounterReading quickDriftFromBoot() {
-        CounterReading crashReading = runFirstRound();
+        CounterReading crashReading = rounds.runFirstRound();
         return crashReading == null ? quickDriftAfterFirstRound() : crashReading;
     }
 
@@ -90,15 +92,16 @@ public final class LeakDetector {
      *     these counters have stood still
      */
     CounterReading driftAfterFirstRound(int maxReadings, Predicate<LeakCounter> needsConfirmation) {
-        CounterReading first = readCountersAfter(lastSetup);
+        CounterReading first = rounds.readCounters();
         if (first.crash() != null) {
             return first;
         }
-        // The first use of zswap creates its pool, which is no leak. So compare with a kernel that has used zswap too.
+        // The first reading is compared with a reference: a kernel that has run no calls. The first use of zswap
+        // creates its pool, which is no leak. So if the programs turn zswap on, the reference must do so too.
         boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
-        Call referenceSetup = neutralSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
-        boolean wasReferenceCached = usageBySetup.containsKey(referenceSetup);
-        Usage drift = first.usage().since(usageWithoutCalls(referenceSetup));
+        Call referenceSetup = rounds.setupWhileReading().with(Arg.ZSWAP, usesZswap);
+        boolean wasReferenceCached = countersBySetup.containsKey(referenceSetup);
+        Usage drift = first.usage().since(countersWithoutCalls(referenceSetup));
         // Some programs move a counter for good reasons. Drop those counters.
         for (Program program : programs) {
             drift.counters().keySet().removeIf(counter -> HarmlessDrifts.isPossible(counter, program));
@@ -108,7 +111,7 @@ public final class LeakDetector {
         }
         if (!wasReferenceCached) {
             // Measuring the reference has reset the VM. Get back to the state after the first round.
-            runner.withoutAccounting(this::runFirstRoundAndRead);
+            runner.withoutAccounting(rounds::runFirstRoundAndRead);
         }
         return dropCountersThatStop(drift, maxReadings, needsConfirmation);
     }
@@ -125,14 +128,14 @@ public final class LeakDetector {
             Usage drift, int maxReadings, Predicate<LeakCounter> needsConfirmation) {
         // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
         // starting point for the second reading.
-        CounterReading previous = readCountersAfter(lastSetup);
+        CounterReading previous = rounds.readCounters();
         if (previous.crash() != null) {
             return previous;
         }
         int roundsSoFar = 1;
         for (int reading = 2; reading <= maxReadings && hasAnyCounter(drift, needsConfirmation); reading++) {
-            int rounds = reading <= QUICK_READINGS ? 1 : ROUNDS_PER_LATE_READING;
-            CounterReading current = runRoundsAndRead(roundsSoFar, rounds);
+            int moreRounds = reading <= QUICK_READINGS ? 1 : ROUNDS_PER_LATE_READING;
+            CounterReading current = rounds.runRoundsAndRead(roundsSoFar, moreRounds);
             if (current.crash() != null) {
                 return current;
             }
@@ -140,7 +143,7 @@ public final class LeakDetector {
             // Keep the counters that have moved again, each with the least amount by which it has ever moved.
             drift.counters().keySet().retainAll(latest.keySet());
             drift.counters().replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
-            roundsSoFar += rounds;
+            roundsSoFar += moreRounds;
             previous = current;
         }
         return CounterReading.of(drift);
@@ -153,11 +156,11 @@ public final class LeakDetector {
     public List<Program> findSuspects(Set<? extends LeakCounter> counters) {
         List<Program> suspects = new ArrayList<>();
         Call firstSetup = programs.get(0).setup();
-        Usage before = usageWithoutCalls(neutralSetup(firstSetup));
+        Usage before = countersWithoutCalls(LeakRounds.neutralSetup(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
             boolean hasCrashed = runner.runNext(program, /* profile= */ false).hasCrashed();
-            CounterReading reading = hasCrashed ? null : readCountersAfter(program.setup());
+            CounterReading reading = hasCrashed ? null : rounds.readCountersAfter(program.setup());
             if (reading == null || reading.crash() != null) {
                 suspects.add(program);
                 break;
@@ -175,13 +178,13 @@ public final class LeakDetector {
      * Resets the VM, runs the given number of rounds, and tells whether a counter still drifts afterwards. A cache is
      * full by then, whereas a leak keeps growing.
      */
-    public CacheGrowth growthAfter(LeakCounter counter, int rounds) {
+    public CacheGrowth growthAfter(LeakCounter counter, int fillingRounds) {
         runner.reset(programs.get(0).setup());
-        CounterReading filled = runRoundsAndRead(/* roundsSoFar= */ 0, rounds);
+        CounterReading filled = rounds.runRoundsAndRead(/* roundsSoFar= */ 0, fillingRounds);
         if (filled.crash() != null) {
             return CacheGrowth.UNKNOWN;
         }
-        CounterReading later = runRoundsAndRead(rounds, ROUNDS_PER_LATE_READING);
+        CounterReading later = rounds.runRoundsAndRead(fillingRounds, ROUNDS_PER_LATE_READING);
         if (later.crash() != null) {
             return CacheGrowth.UNKNOWN;
         }
@@ -190,74 +193,22 @@ public final class LeakDetector {
                 : CacheGrowth.STOPS;
     }
 
-    /** Resets the VM and runs a round. Returns a reading with the crash, or null if the kernel survives. */
-    private @Nullable CounterReading runFirstRound() {
-        runner.reset(programs.get(0).setup());
-        return runRound(/* roundsSoFar= */ 0);
-    }
-
-    private CounterReading runFirstRoundAndRead() {
-        CounterReading crashReading = runFirstRound();
-        return crashReading == null ? readCountersAfter(lastSetup) : crashReading;
-    }
-
-    private CounterReading runRoundsAndRead(int roundsSoFar, int rounds) {
-        for (int round = 0; round < rounds; round++) {
-            CounterReading crashReading = runRound(roundsSoFar + round);
-            if (crashReading != null) {
-                return crashReading;
-            }
-        }
-        return readCountersAfter(lastSetup);
-    }
-
     /**
-     * Runs a round in the present state. Returns null if the kernel survives. Otherwise returns a reading
-     * with the crash, and with every program that has run since the boot.
-     *
-     * @param roundsSoFar the rounds since the boot, needed only to list those programs
+     * Returns the counters of a kernel that has applied a setup (a program's settings, such as the swap device) and has
+     * run no calls. If they are not cached yet, this resets the VM to measure them.
      */
-    private @Nullable CounterReading runRound(int roundsSoFar) {
-        List<Program> history = new ArrayList<>();
-        for (int round = 0; round < roundsSoFar; round++) {
-            history.addAll(programs);
-        }
-        for (Program program : programs) {
-            history.add(program);
-            Outcome outcome = runner.runNext(program, /* profile= */ false);
-            if (outcome.hasCrashed()) {
-                return new CounterReading(Usage.NONE, outcome.failure(), history);
-            }
-        }
-        return null;
-    }
-
-    /** Returns the reference for a setup. If it is not cached yet, this resets the VM to measure it. */
-    private Usage usageWithoutCalls(Call setup) {
-        Usage cached = usageBySetup.get(setup);
+    private Usage countersWithoutCalls(Call setup) {
+        Usage cached = countersBySetup.get(setup);
         if (cached != null) {
             return cached;
         }
-        LeakDetector setupOnly = new LeakDetector(runner, usageBySetup, List.of(new Program(setup, List.of())));
+        LeakRounds setupOnly = new LeakRounds(runner, List.of(new Program(setup, List.of())));
         CounterReading reading = runner.withoutAccounting(setupOnly::runFirstRoundAndRead);
         Failure crash = reading.crash();
         if (crash != null) {
             throw new Runner.Crash(crash);
         }
-        usageBySetup.put(setup, reading.usage());
+        countersBySetup.put(setup, reading.usage());
         return reading.usage();
-    }
-
-    /** Undoes the settings of the program that has just run with this setup, and reads the counters. */
-    private CounterReading readCountersAfter(Call setup) {
-        return CounterReader.settleAndRead(runner, neutralSetup(setup));
-    }
-
-    /**
-     * The setup that undoes a program's settings. The swap device stays, since a swapoff would free leaked MTE tags,
-     * and so hide their leak.
-     */
-    private static Call neutralSetup(Call setup) {
-        return Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
     }
 }

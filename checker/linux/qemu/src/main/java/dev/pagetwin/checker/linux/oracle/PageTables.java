@@ -2,11 +2,9 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.checker.linux.oracle.abstraction.ReadInvariants;
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Memory;
-import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.Descriptor;
@@ -19,20 +17,19 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page table entries of one process on a real kernel, after a call of a test program. They are used in two ways:
+ * The page table entries of one process on a real kernel, after a call of a test program. {@link #check} verifies that:
  *
  * <ul>
- *   <li>{@link #check} verifies the entries themselves.
- *   <li>If the next call reads a page, the state of the page's entry decides which of the specification's invariants
- *       that read tests. For example, a read of a page that is not present tests {@code NoLostData}. See
- *       {@link #countInvariantsTestedBy} and {@link #remarkOnWrongRead}.
+ *   <li>no PTE allows more than its VMA, and a PTE is tagged if and only if its VMA is;
+ *   <li>each contpte block keeps the {@link ContpteRule}s. Such a block is an aligned run of PTEs with the contiguous
+ *       bit, which a TLB may cache as one entry;
+ *   <li>the entries of each hugetlb page agree with each other.
  * </ul>
  *
- * <p>A <i>descriptor</i> is Arm's term for the 64-bit value of an entry. A <i>page</i> of a program is a base page or,
- * with hugetlb, a huge page that spans many descriptors. A <i>contpte block</i> is an aligned run of PTEs with the
- * contiguous bit, which a TLB may cache as one entry.
+ * <p>A program counts its memory in <i>pages</i>. If it uses hugetlb, each of its pages is a huge page that spans many
+ * entries. With huge pages of order 4, for example, page 2 has the entries 32 to 47.
  *
- * @param descriptors one for each base page in the address range that the program tests
+ * @param descriptors the raw 64-bit entries, one for each base page in the address range that the program tests
  * @param memory the specification's view of the program: its settings, and the VMAs that it should have
  * @param mm the number of the process
  * @param pageSize in bytes
@@ -47,30 +44,6 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /** The names of the rules and invariants that are checked with these tables. */
     public static final List<String> CHECKED_RULES = checkedNames();
 
-    /**
-     * The state of a PTE before a read. Each state names two invariants of the specification: the first is broken if
-     * the read returns wrong data, and the second if it returns wrong tags.
-     */
-    private enum PteState {
-        PRIVATE_PTE("was mapped", "ProgramReadsItsData", "ProgramReadsItsTags"),
-        SHARED_PTE("was mapped", "SharedPteMapsFilePage", "SharedPteMapsFilePage"),
-        ZERO_PAGE("was the zero page", "ZeroPageReadsZero", "ZeroPageReadsZero"),
-        NOT_PRESENT("was not present", "NoLostData", "NoLostTags"),
-        EMPTY("had an empty PTE", "EmptyEntryReadsZero", "EmptyEntryReadsZero");
-
-        /** Says in the message of a failure what state the page was in, as in "it was mapped". */
-        private final String text;
-
-        private final String dataInvariant;
-        private final String tagInvariant;
-
-        PteState(String text, String dataInvariant, String tagInvariant) {
-            this.text = text;
-            this.dataInvariant = dataInvariant;
-            this.tagInvariant = tagInvariant;
-        }
-    }
-
     /** Collects the names for {@link #CHECKED_RULES}. */
     private static List<String> checkedNames() {
         Set<String> names = new LinkedHashSet<>();
@@ -78,17 +51,11 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             names.add(rule.title());
         }
         names.add(HugetlbRule.TITLE);
-        for (PteState state : PteState.values()) {
-            names.add(state.dataInvariant);
-            names.add(state.tagInvariant);
-        }
+        names.addAll(ReadInvariants.names());
         return List.copyOf(names);
     }
 
-    /**
-     * The order of the program's pages, which is 0 without hugetlb. Shifting the number of a page left by this gives
-     * the index of its first descriptor.
-     */
+    /** The order of the program's pages, which is 0 without hugetlb. */
     private int hugetlbOrder() {
         return memory.setup().get(Arg.HUGETLB);
     }
@@ -120,12 +87,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
-        int blockSize = Capabilities.blockPages(pageSize);
-        // Index 0 need not be the start of a contpte block. But a page table boundary always is, and the setting BELOW
-        // says how many of the program's pages lie below such a boundary.
-        int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
-        // The end of the last contpte block that was checked.
-        int blockEnd = 0;
+        int endOfCheckedBlocks = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> hugetlbOrder();
             // leaf() decodes a descriptor, and returns null if it is invalid.
@@ -135,33 +97,14 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             if (conflict != null) {
                 return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + conflict);
             }
-            if (i >= blockEnd && isContiguous(descriptors[i])) {
-                // Rounds i down to the start of its block. With blocks of 16 and the boundary at index 3, blocks start
-                // at -13, 3, 19 and so on.
-                int blockStart = i - Math.floorMod(i - tableBoundary, blockSize);
-                blockEnd = blockStart + blockSize;
+            if (i >= endOfCheckedBlocks && isContiguous(descriptors[i])) {
+                int blockStart = startOfBlock(i);
+                endOfCheckedBlocks = blockStart + Capabilities.blockPages(pageSize);
                 // The block may reach beyond the pages under test. Only the part that was recorded is checked.
-                ContpteRule broken = firstBrokenRule(blockStart, Math.min(blockEnd, end), onChecked);
+                ContpteRule broken = firstBrokenRule(blockStart, Math.min(endOfCheckedBlocks, end), onChecked);
                 if (broken != null) {
                     String message = "page " + page + " has PTE_CONT. " + broken.sentence();
                     return Failure.ofInvariant(broken.title(), call, message);
-                }
-            }
-        }
-        return null;
-    }
-
-    /** Checks that the entries of each hugetlb page agree with each other. */
-    private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> onChecked) {
-        int descriptorsPerPage = 1 << hugetlbOrder();
-        for (int page = 0; page < pages; page++) {
-            int first = page * descriptorsPerPage;
-            // The first descriptor of the huge page decides whether the rule applies to that page.
-            if (HugetlbRule.applies(descriptors[first])) {
-                onChecked.accept(HugetlbRule.TITLE);
-                if (!HugetlbRule.holds(descriptors, first, descriptorsPerPage)) {
-                    String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
-                    return Failure.ofInvariant(HugetlbRule.TITLE, call, message);
                 }
             }
         }
@@ -177,6 +120,17 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             return pte.tagged() ? "the PTE is tagged, the VMA is not" : "the VMA is tagged, the PTE is not";
         }
         return null;
+    }
+
+    /**
+     * Returns the index at which the contpte block around an entry starts. Index 0 need not be the start of a block,
+     * but a page table boundary always is. With blocks of 16 and a boundary at index 3, blocks start at -13, 3, 19 and
+     * so on.
+     */
+    private int startOfBlock(int index) {
+        // The setting BELOW says how many of the program's pages lie below a page table boundary.
+        int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
+        return index - Math.floorMod(index - tableBoundary, Capabilities.blockPages(pageSize));
     }
 
     /**
@@ -198,82 +152,20 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    /**
-     * For statistics: each page that the next call reads tests an invariant, depending on the state of its PTE. Passes
-     * the name of that invariant to {@code onChecked}, once for each page.
-     */
-    void countInvariantsTestedBy(Call nextCall, Consumer<String> onChecked) {
-        boolean readsData = nextCall.type().readsMapped(Content.Field.DATA);
-        boolean readsTags = nextCall.type().readsMapped(Content.Field.TAG);
-        if (!readsData && !readsTags) {
-            return;
-        }
-        for (int page = 0; page < nextCall.len(); page++) {
-            PteState state = pteStateBefore(nextCall, page);
-            if (state == null) {
-                continue;
-            }
-            if (readsData) {
-                onChecked.accept(state.dataInvariant);
-            }
-            if (readsTags && seesTags(nextCall, page)) {
-                onChecked.accept(state.tagInvariant);
+    /** Checks that the entries of each hugetlb page agree with each other. */
+    private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> onChecked) {
+        int descriptorsPerPage = 1 << hugetlbOrder();
+        for (int page = 0; page < pages; page++) {
+            int first = page * descriptorsPerPage;
+            // The first descriptor of the huge page decides whether the rule applies to that page.
+            if (HugetlbRule.applies(descriptors[first])) {
+                onChecked.accept(HugetlbRule.TITLE);
+                if (!HugetlbRule.holds(descriptors, first, descriptorsPerPage)) {
+                    String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
+                    return Failure.ofInvariant(HugetlbRule.TITLE, call, message);
+                }
             }
         }
-    }
-
-    /**
-     * Whether a read of tags gets real tags. A process gets real tags only from a mapping with MTE. Some calls make the
-     * read from inside a KVM guest, which always gets real tags.
-     */
-    private boolean seesTags(Call read, int page) {
-        return read.type().isByKvmGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
-    }
-
-    /**
-     * Returns a remark to append to the failure's message if the next call has read a wrong value. The remark gives the
-     * state of the PTE before the read, and the invariant that is broken. May be empty.
-     */
-    String remarkOnWrongRead(Call nextCall, Violation.Mismatch wrong) {
-        PteState state = pteStateBefore(nextCall, wrong.page());
-        if (state == null) {
-            return "";
-        }
-        return switch (wrong.kind()) {
-            case LOST_DATA, WRONG_DATA -> "; it " + state.text + " (" + state.dataInvariant + ")";
-            case LOST_TAGS, WRONG_TAGS -> "; it " + state.text + " (" + state.tagInvariant + ")";
-            case WRONG_FAULT, WRONG_RESULT, WRONG_VMLCK -> "";
-        };
-    }
-
-    /**
-     * Returns the state of the PTE for one page of the next call. {@code page} counts from the call's first page.
-     * Returns null if the state is unknown, because the call is made by another process or races with other calls. Also
-     * returns null if the page is not readable.
-     */
-    private @Nullable PteState pteStateBefore(Call nextCall, int page) {
-        int va = nextCall.va() + page;
-        int index = va << hugetlbOrder();
-        boolean accessesTheseTables = nextCall.mm() == mm && nextCall.type().takes(Arg.VA);
-        if (!accessesTheseTables || nextCall.has(Arg.RACE) || index >= descriptors.length) {
-            return null;
-        }
-        Vma vma = memory.vma(mm, va);
-        long descriptor = descriptors[index];
-        if (!vma.permits(Vma.Flag.READ)) {
-            return null;
-        }
-        Descriptor pte = MmuTrace.leaf(descriptor, pageSize);
-        if (pte != null) {
-            // In the VMAs that the specification knows, only the zero page has PTE_SPECIAL.
-            if (pte.special()) {
-                return PteState.ZERO_PAGE;
-            }
-            return vma.shared() ? PteState.SHARED_PTE : PteState.PRIVATE_PTE;
-        }
-        // The PTE is invalid. If it is not 0, it is a swap entry or the like. If it is 0, a file may still hold the
-        // page.
-        boolean hasContentsElsewhere = descriptor != 0 || vma.fileBacked();
-        return hasContentsElsewhere ? PteState.NOT_PRESENT : PteState.EMPTY;
+        return null;
     }
 }

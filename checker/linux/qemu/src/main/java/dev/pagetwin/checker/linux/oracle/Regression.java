@@ -4,6 +4,8 @@ import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.abstraction.ComparableObservations;
+import dev.pagetwin.checker.linux.oracle.wording.RegressionTitles;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Errno;
@@ -14,7 +16,6 @@ import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
-import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -26,13 +27,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>a call does worse than on the base: for example, it fails or reads other data. {@link Compatibility} decides
  *       which differences are acceptable;
- *   <li>the program completes on the base, and ends early with the patch;
+ *   <li>the program completes on the base, and <i>ends early</i> with the patch: it stops without a failure, for
+ *       example because the kernel refuses its settings, and no bad luck can be the reason;
  *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them. These rules say that a full
  *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
  * </ul>
- *
- * <p>A run is <i>abandoned</i> if it neither passes nor fails, for example because the kernel has refused the program's
- * settings. An abandoned run <i>ends early</i> if bad luck, such as a race or a lack of memory, cannot be the reason.
  *
  * <p>A run on the base costs time, so callers first ask {@link #needsRunOnBase}, and only then {@link #findBetween}.
  */
@@ -61,7 +60,7 @@ public final class Regression {
                 return true;
             }
         }
-        return endsEarly(outcome) || brokenPagingRule(outcome) != null;
+        return endsEarly(outcome) || pagingFailureOf(outcome) != null;
     }
 
     /**
@@ -80,82 +79,30 @@ public final class Regression {
         return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
     }
 
-    /** The run's failure if that is a broken paging rule, and else null. */
-    private static @Nullable Failure brokenPagingRule(Outcome outcome) {
-        Failure failure = outcome.failure();
-        return failure != null && PagingRules.isPagingFailure(failure) ? failure : null;
-    }
-
-    /** Whether a run was abandoned, and no race, injected failure or shortage of memory can be the reason. */
-    private static boolean endsEarly(Outcome outcome) {
-        if (outcome.whyAbandoned() == null) {
-            return false;
-        }
-        Program program = outcome.program();
-        // The calls that were judged, and the call at which the run was abandoned.
-        List<Call> startedCalls = program.calls()
-                .subList(0, Math.min(outcome.judgedCalls() + 1, program.calls().size()));
-        Trace.Completion setup = outcome.trace().completion(SETUP_CALL);
-        // The hugetlb pool may fail to get its pages by chance, since that depends on which frames are free.
-        boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
-                && setup != null
-                && Errno.text(setup.seen().result()).equals("ENOMEM");
-        // Some types of call pick pages that vary from boot to boot, so two kernels cannot be compared on them.
-        boolean hasIncomparableCall = startedCalls.stream()
-                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
-        // The comparable part ends before the first race, SIGKILL or injected failure.
-        boolean endsInComparablePart = startedCalls.size() <= Compatibility.comparableCalls(program);
-        return endsInComparablePart && !lacksHugePages && !hasIncomparableCall;
-    }
-
-    /**
-     * Whether a failure says that a program completes only on the base. The title of such a failure is the reason why
-     * the patched run was abandoned.
-     */
-    public static boolean isEarlyEnd(Failure failure) {
-        return failure.kind() == Failure.Kind.REGRESSION && failure.call() == Failure.NO_CALL;
-    }
-
-    /** The failure for a program that ends early on the patched kernel alone. */
-    private static Failure earlyEnd(Outcome patched) {
-        String reason = String.valueOf(patched.whyAbandoned());
-        return failure(reason, Failure.NO_CALL, "the program completes only on the base", /* mismatch= */ null);
-    }
-
-    private static Failure failure(String title, int call, String message, Violation.@Nullable Mismatch mismatch) {
-        return new Failure(Failure.Kind.REGRESSION, title, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
-    }
-
-    /** Whether each call of a run has returned without an error or a signal. */
-    public static boolean allCallsSucceed(Outcome outcome) {
-        List<Observation> observations = comparableObservations(outcome);
-        return observations.size() == outcome.program().calls().size()
-                && observations.stream().allMatch(Regression::succeeded);
-    }
-
-    private static boolean succeeded(Observation call) {
-        return call.result() >= 0 && call.pages().stream().allMatch(page -> page.fault() == Fault.NONE);
-    }
-
     /**
      * Compares the runs of one program, and returns the first regression or null. Calls from the first failure on are
      * not compared. A difference is also ignored if the base has read stale memory, since then the base is wrong.
      */
     public static @Nullable Failure findBetween(Outcome base, Outcome patched) {
-        Violation violation = Compatibility.regression(
+        Violation worseCall = Compatibility.regression(
                 patched.program(), comparableObservations(base), comparableObservations(patched));
-        if (violation == null) {
-            // The other two kinds of regression count only if the program completes on the base.
-            if (!base.isCompleted()) {
-                return null;
-            }
-            return endsEarly(patched) ? earlyEnd(patched) : brokenPagingRule(patched);
+        if (worseCall != null) {
+            return worseCallFailure(patched, worseCall);
         }
+        // The other two kinds of regression count only if the program completes on the base.
+        if (!base.isCompleted()) {
+            return null;
+        }
+        return endsEarly(patched) ? earlyEndFailure(patched) : pagingFailureOf(patched);
+    }
+
+    /** The failure for a call that does worse than on the base; null if the base itself is wrong. */
+    private static @Nullable Failure worseCallFailure(Outcome patched, Violation violation) {
         Violation.Mismatch mismatch = violation.mismatch();
         if (baseReadsStaleMemory(mismatch)) {
             return null;
         }
-        String title = title(patched.program().calls().get(violation.call()), mismatch);
+        String title = RegressionTitles.of(patched.program().calls().get(violation.call()), mismatch);
         // A violation counts calls from 0, and a failure from 1.
         return failure(title, violation.call() + 1, violation.getMessage(), mismatch);
     }
@@ -177,31 +124,53 @@ public final class Regression {
         };
     }
 
-    /** Names the regression in a call, such as {@code EINVAL from mremap}. */
-    private static String title(Call call, Violation.Mismatch mismatch) {
-        if (Compatibility.isShortRead(call, mismatch)) {
-            return "short read of pagemap";
+    /**
+     * Whether a run was abandoned (it has stopped, but not failed), and no race, injected failure or shortage of memory
+     * can be the reason.
+     */
+    private static boolean endsEarly(Outcome outcome) {
+        if (outcome.whyAbandoned() == null) {
+            return false;
         }
-        if (Compatibility.newlyAcceptsTaggedAddress(call, mismatch)) {
-            return "dropped refusal of a tagged address in " + call.type().text();
-        }
-        return switch (mismatch.kind()) {
-            case WRONG_RESULT, WRONG_VMLCK ->
-                Errno.text(mismatch.found()) + " from " + call.type().text();
-            case WRONG_DATA, LOST_DATA -> "other data";
-            case WRONG_TAGS, LOST_TAGS -> "other tags";
-            case WRONG_FAULT -> titleOfWrongFault(Fault.values()[(int) mismatch.found()]);
-        };
+        Program program = outcome.program();
+        // The calls that were judged, and the call at which the run was abandoned.
+        List<Call> startedCalls = program.calls()
+                .subList(0, Math.min(outcome.judgedCalls() + 1, program.calls().size()));
+        Trace.Completion setup = outcome.trace().completion(SETUP_CALL);
+        // The hugetlb pool may fail to get its pages by chance, since that depends on which frames are free.
+        boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
+                && setup != null
+                && Errno.text(setup.seen().result()).equals("ENOMEM");
+        // Some types of call pick pages that vary from boot to boot, so two kernels cannot be compared on them.
+        boolean hasIncomparableCall = startedCalls.stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
+        // The comparable part ends before the first race, SIGKILL or injected failure.
+        boolean endsInComparablePart = startedCalls.size() <= Compatibility.comparableCalls(program);
+        return endsInComparablePart && !lacksHugePages && !hasIncomparableCall;
     }
 
-    private static String titleOfWrongFault(Fault onPatchedKernel) {
-        return switch (onPatchedKernel) {
-            case SIGBUS -> "spurious SIGBUS";
-            case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
-            case ERROR -> "failed access";
-            // Only the base has faulted. That is a regression only if the page was lost to a memory failure.
-            case NONE -> "read of a poisoned page";
-        };
+    /** The failure for a program that ends early on the patched kernel alone. */
+    private static Failure earlyEndFailure(Outcome patched) {
+        String reason = String.valueOf(patched.whyAbandoned());
+        return failure(reason, Failure.NO_CALL, "the program completes only on the base", /* mismatch= */ null);
+    }
+
+    /** The run's failure if that is a broken paging rule, and else null. */
+    private static @Nullable Failure pagingFailureOf(Outcome outcome) {
+        Failure failure = outcome.failure();
+        return failure != null && PagingRules.isPagingFailure(failure) ? failure : null;
+    }
+
+    private static Failure failure(String title, int call, String message, Violation.@Nullable Mismatch mismatch) {
+        return new Failure(Failure.Kind.REGRESSION, title, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
+    }
+
+    /**
+     * Whether a failure says that a program completes only on the base. The title of such a failure is the reason why
+     * the patched run was abandoned.
+     */
+    public static boolean isEarlyEnd(Failure failure) {
+        return failure.kind() == Failure.Kind.REGRESSION && failure.call() == Failure.NO_CALL;
     }
 
     /**
@@ -232,6 +201,17 @@ public final class Regression {
         return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
+    /** Whether each call of a run has returned without an error or a signal. */
+    public static boolean allCallsSucceed(Outcome outcome) {
+        List<Observation> observations = comparableObservations(outcome);
+        return observations.size() == outcome.program().calls().size()
+                && observations.stream().allMatch(Regression::succeeded);
+    }
+
+    private static boolean succeeded(Observation call) {
+        return call.result() >= 0 && call.pages().stream().allMatch(page -> page.fault() == Fault.NONE);
+    }
+
     /**
      * The number of calls before the first failure. A failure that names no call may have come from any call, so the
      * number is then 0.
@@ -246,39 +226,7 @@ public final class Regression {
 
     /** Returns what each call before the first failure has observed, in a form that can be compared between kernels. */
     private static List<Observation> comparableObservations(Outcome outcome) {
-        List<Observation> observations = new ArrayList<>();
-        for (Call call : outcome.program().calls().subList(0, callsBeforeFailure(outcome))) {
-            Trace.Completion completion = outcome.trace().completion(observations.size() + 1);
-            if (completion == null) {
-                break;
-            }
-            observations.add(new Observation(
-                    completion.seen().result(),
-                    completion.seen().pages().stream()
-                            .map(page -> onlyWhatWasRead(call, page))
-                            .toList()));
-        }
-        return observations;
-    }
-
-    /**
-     * Keeps only the data and tags that a call has read. Our program in the guest reuses its buffer, so the rest is
-     * left over from earlier calls.
-     */
-    private static Observation.Access onlyWhatWasRead(Call call, Observation.Access access) {
-        Content content = Content.ZERO;
-        for (Field field : Field.values()) {
-            if (access.fault() == Fault.NONE && call.type().reads(field)) {
-                // A call reads either the one 16-byte granule that it names, or the whole page. In the second case
-                // Arg.GRANULE is 0. Copy the granules that were read into the otherwise empty content.
-                int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-                content = content.with(
-                        field,
-                        call.get(Arg.GRANULE),
-                        count,
-                        granule -> access.content().get(field, granule));
-            }
-        }
-        return new Observation.Access(access.fault(), content);
+        List<Call> calls = outcome.program().calls().subList(0, callsBeforeFailure(outcome));
+        return ComparableObservations.of(calls, outcome.trace());
     }
 }

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs test programs on one kernel image in QEMU, and checks each run. The search for failures uses this class, and so
@@ -30,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #run} starts from the initial state, and looks for crashes, wrong values and broken TLB rules;
  *   <li>{@link #runWithLeakCheck} does the same, and then repeats the program to look for leaks;
  *   <li>{@link #runNext} starts from the state that the previous program has left;
- *   <li>{@link #pauseAfter} stops after a program's calls, and {@link #resume} tries further calls from there.
+ *   <li>{@link #pauseAfter(Program)} stops after a program's calls, and {@link #resume} tries further calls.
  * </ul>
  *
  * <p>Runs are deterministic: a method that starts from the initial state always gives the same answer. The runner also
@@ -90,7 +89,7 @@ public final class Runner implements AutoCloseable {
 
     /**
      * Runs the {@code earlier} programs and then a program, without a leak check. If an earlier program crashes the
-     * kernel, returns the outcome of that program.
+     * kernel, returns the outcome of that program. A snapshot saves running the same earlier programs again.
      *
      * @param profile whether the trace records the timing of each call
      */
@@ -163,32 +162,41 @@ public final class Runner implements AutoCloseable {
     /**
      * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#isPaused}
      * tells whether it got that far. A second call with the same program is cheap, since it only restores a snapshot.
-     *
-     * @param earlier a program to run first, or null. After it, the kernel gets time to finish its deferred work. If
-     *     the kernel crashes in either, the outcome of {@code earlier} is returned
      */
-    public Outcome pauseAfter(@Nullable Program earlier, Program program) {
+    public Outcome pauseAfter(Program program) {
         Outcome cached = vms.outcomePausedInSnapshot();
-        if (earlier == null && cached != null && cached.program().equals(program)) {
+        if (cached != null && cached.program().equals(program)) {
             vm().restore();
             return cached;
         }
         reset(program.setup());
-        if (earlier != null) {
-            Outcome before = runNext(earlier, /* profile= */ false);
-            // If the kernel crashes in the earlier program, or in its deferred work, the main program cannot run.
-            if (before.hasCrashed() || traceJudge.findFailureOutsideCalls(vm().settle()) != null) {
-                return before;
-            }
-        }
-        // No program is paused yet, so resume() runs this program from its first call.
-        Outcome outcome = resume(program, /* unchecked= */ false);
+        Outcome outcome = runAndPause(program);
         if (outcome.isPaused()) {
-            // The test at the top of this method compares only the main program. So a snapshot that also holds the
-            // effects of an earlier program must not be offered for reuse.
-            vms.saveSnapshotOfPause(earlier == null ? outcome : null);
+            vms.saveSnapshotOfPause(outcome);
         }
         return outcome;
+    }
+
+    /**
+     * Like {@link #pauseAfter(Program)}, but first runs an earlier program, and lets the kernel finish its deferred
+     * work. If the kernel crashes in either, returns the outcome of the earlier program. Always runs both programs.
+     */
+    public Outcome pauseAfter(Program earlier, Program program) {
+        reset(program.setup());
+        Outcome before = runNext(earlier, /* profile= */ false);
+        if (before.hasCrashed() || traceJudge.findFailureOutsideCalls(vm().settle()) != null) {
+            return before;
+        }
+        Outcome outcome = runAndPause(program);
+        if (outcome.isPaused()) {
+            vm().save();
+        }
+        return outcome;
+    }
+
+    private Outcome runAndPause(Program program) {
+        // No program is paused yet, so resume() runs this program from its first call.
+        return resume(program, /* unchecked= */ false);
     }
 
     /**
@@ -222,6 +230,8 @@ public final class Runner implements AutoCloseable {
         executed.or(vm().settle().coverage());
         return executed;
     }
+
+    // The VM, and the kernel in it.
 
     /** Goes to the initial state of the VM that suits a setup. */
     public void reset(Call nextSetup) {
@@ -295,6 +305,8 @@ public final class Runner implements AutoCloseable {
     public Vm.Image image() {
         return image;
     }
+
+    // The totals of all runs so far.
 
     /** The kernel instructions that ran so far, boots included. */
     public BitSet coverage() {

@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Judges what the kernel does while a user's own executable runs in the guest. It looks for crashes, broken rules for
- * page tables and TLBs, and broken invariants of the specification. {@link ProgramMonitor} runs the program.
+ * page tables and TLBs, and broken invariants of the specification. {@link MonitoredRuns} runs the program.
  *
  * <p>The guest delivers its trace in <i>slices</i> of a few million instructions. Each slice is judged and then
  * dropped, so that a long run needs no more memory than a short one.
@@ -65,7 +65,7 @@ final class SliceJudge {
         unsearchedConsole += slice.console();
         // An end other than DONE, such as a panic or a stall, means that no more output will come.
         boolean isStillPrinting = !isLast && !slice.console().isEmpty() && slice.end() == Trace.End.DONE;
-        if (isStillPrinting && unsearchedConsole.length() <= ProgramMonitor.MAX_OUTPUT) {
+        if (isStillPrinting && unsearchedConsole.length() <= MonitoredRuns.MAX_OUTPUT) {
             return null;
         }
         // The lambda turns the addresses of a stack into function names.
@@ -74,7 +74,7 @@ final class SliceJudge {
                 unsearchedConsole,
                 Failure.NO_CALL,
                 stack -> runner.symbols().stack(stack));
-        if (crash == null && log.length() < ProgramMonitor.MAX_OUTPUT) {
+        if (crash == null && log.length() < MonitoredRuns.MAX_OUTPUT) {
             log.append(unsearchedConsole);
         }
         unsearchedConsole = "";

@@ -89,7 +89,7 @@ public final class MeteredKernel {
      * same prefix again only restores the snapshot, and is not counted as work.
      */
     public Outcome enter(Program prefix) {
-        Outcome outcome = runner.pauseAfter(/* earlier= */ null, prefix);
+        Outcome outcome = runner.pauseAfter(prefix);
         boolean onlyRestored = outcome.isPaused() && Objects.equals(prefix, enteredPrefix);
         if (!onlyRestored) {
             enteredPrefix = prefix;

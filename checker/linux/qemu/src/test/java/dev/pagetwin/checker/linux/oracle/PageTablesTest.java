@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.oracle.abstraction.ReadInvariants;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -147,12 +148,13 @@ class PageTablesTest {
             """)
     void aReadTestsTheInvariantForWhereItsPageWas(String calls, String set, String invariants) {
         PageTables tables = tables("setup; " + calls, 4096, set == null ? 0 : bits(set));
+        ReadInvariants reads = new ReadInvariants(tables.descriptors(), tables.memory(), 0, 4096);
         Call read = Call.of(CallType.READ);
         List<String> reached = new ArrayList<>();
-        tables.countInvariantsTestedBy(read, reached::add);
-        tables.countInvariantsTestedBy(read.with(Arg.MM, 1), reached::add);
+        reads.countInvariantsTestedBy(read, reached::add);
+        reads.countInvariantsTestedBy(read.with(Arg.MM, 1), reached::add);
         assertThat(String.join(" ", reached)).isEqualTo(invariants);
-        assertThat(tables.remarkOnWrongRead(read, new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of())))
+        assertThat(reads.remarkOnWrongRead(read, new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of())))
                 .contains(invariants.split(" ")[0]);
     }
 

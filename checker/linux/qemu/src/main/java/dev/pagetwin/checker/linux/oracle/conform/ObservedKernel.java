@@ -64,7 +64,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         // The search tries many last calls after the same earlier calls. So pause before the last call: the runner
         // keeps a snapshot there, and need not repeat the earlier calls next time.
         Program withoutLastCall = GuestCalls.program(workload, calls.subList(0, calls.size() - 1));
-        requirePassed(runner.pauseAfter(/* earlier= */ null, withoutLastCall), calls);
+        requirePassed(runner.pauseAfter(withoutLastCall), calls);
         Program program = GuestCalls.program(workload, calls);
         List<Call> observations = GuestCalls.observationsAfter(workload, calls);
         for (int tries = 0; tries < TRIES_TO_READ; tries++) {

@@ -1,2 +1,2 @@
-/** Puts page table entries, TLB flushes, frames and swap slots into words, for the messages of failures. */
+/** Words the titles and messages of failures, such as the descriptions of PTEs, TLB flushes and swap slots. */
 package dev.pagetwin.checker.linux.oracle.wording;

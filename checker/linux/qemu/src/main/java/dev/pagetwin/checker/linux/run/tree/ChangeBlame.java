@@ -60,7 +60,7 @@ record ChangeBlame(KernelPair pair) {
             // Run all calls but the last, and pause. Then resume, and record the instructions of the last call.
             Program beforeLastCall = ProgramSlice.through(example, lastCall - 1);
             boolean hasReachedLastCall =
-                    runner.pauseAfter(/* earlier= */ null, beforeLastCall).isPaused();
+                    runner.pauseAfter(beforeLastCall).isPaused();
             if (hasReachedLastCall) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()

@@ -35,7 +35,7 @@ record ProbeRuns(Worker worker, Program program, int callsAtSnapshot, int observ
         boolean isAtSnapshot = false;
         if (needsSnapshot) {
             // Run the calls up to the snapshot, or restore the snapshot if it exists already.
-            Outcome upToSnapshot = runner.pauseAfter(/* earlier= */ null, program.firstCalls(callsAtSnapshot));
+            Outcome upToSnapshot = runner.pauseAfter(program.firstCalls(callsAtSnapshot));
             isAtSnapshot = upToSnapshot.isPaused();
         }
         if (!isAtSnapshot) {

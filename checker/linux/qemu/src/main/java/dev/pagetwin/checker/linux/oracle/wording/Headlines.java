@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.oracle;
+package dev.pagetwin.checker.linux.oracle.wording;
 
 /** Reduces the first line of a kernel's report to the part that is the same in every run. */
 public final class Headlines {
@@ -8,7 +8,7 @@ public final class Headlines {
     private Headlines() {}
 
     /** Returns a headline without its source line, task, CPU, addresses and numbers. */
-    static String subject(String headline) {
+    public static String subject(String headline) {
         String message = headline.replaceFirst("^\\S+:\\d+: ", "");
         return withoutTask(message).replaceFirst(ARGUMENTS, "").strip();
     }
