@@ -4,10 +4,8 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
 import dev.pagetwin.checker.linux.triage.Attempt.Answer;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
@@ -15,13 +13,8 @@ import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
 import dev.pagetwin.checker.linux.triage.Judgement.Rule;
 import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,9 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the patch.
  *
  * <p>The base may have the bug all the same, since even a harmless patch shifts timing, page frames and allocations. So
- * the inquiry runs <i>variants</i>, slightly changed copies of the programs, on the base. {@link #judge} lists the
- * questions that it asks. The result is {@link Known} if the base has the bug, {@link New} if the patch is to blame,
- * and {@link Unconfirmed} if the runs prove neither.
+ * {@link #judge} asks a series of questions about the base. The result is {@link Known} if the base has the bug,
+ * {@link New} if the patch is to blame, and {@link Unconfirmed} if the runs prove neither.
  *
  * <p>Leaks are found by the <i>leak check</i>. It repeats a program many times, and reads the kernel's counters in
  * between. More <i>leak readings</i> therefore mean more repetitions.
@@ -45,8 +37,10 @@ final class BaseInquiry {
     private final Runner base;
     /** The bugs that the base is already known to have, and its features. */
     private final BaseKnowledge baseBugs;
-    /** Runs variants until one shows the bug, and logs each question with its answer. */
+    /** Logs each question with its answer, for the report. */
     private final BaseSweeps sweeps;
+    /** Asks the questions that need slightly changed copies of the programs. */
+    private final VariantInquiry variants;
 
     /** The failure of the patched kernel, with the programs that cause it. */
     private final Finding finding;
@@ -54,15 +48,13 @@ final class BaseInquiry {
     /** The same finding, with the program cut off after the failing call. */
     private final Finding trimmed;
 
-    /** Whether a variant in {@link #tryOtherTimings} has shown a possible security bug of the base. */
-    private boolean timingHarmsBase;
-
     BaseInquiry(DisputedFailure disputed, Stop stop) {
         this.disputed = disputed;
         this.patched = disputed.patched();
         this.base = disputed.base();
         this.baseBugs = disputed.baseBugs();
         this.sweeps = new BaseSweeps(disputed.base(), stop);
+        this.variants = new VariantInquiry(disputed, sweeps);
         this.finding = disputed.finding();
         this.trimmed = disputed.trimmed();
     }
@@ -75,17 +67,17 @@ final class BaseInquiry {
         Judgement judgement = tryMoreRepetitions()
                 .or(this::lookForOtherFailure)
                 .or(this::lookInOtherSlabCaches)
-                .or(this::tryOtherTimings)
-                .or(this::tryOtherFrames)
-                .or(this::tryOtherSettings)
+                .or(variants::tryOtherTimings)
+                .or(variants::tryOtherFrames)
+                .or(variants::tryOtherSettings)
                 .or(this::tryLaterCalls)
-                .orElseGet(() -> new NearbyInquiry(disputed, sweeps, timingHarmsBase).judge());
+                .orElseGet(() -> new NearbyInquiry(disputed, sweeps, timingHarmsBase()).judge());
         return new TriageResult(judgement, sweeps.attempts());
     }
 
     /** Whether {@link #judge} has seen a possible security bug of the base while it tried other timings. */
     boolean timingHarmsBase() {
-        return timingHarmsBase;
+        return variants.timingHarmsBase();
     }
 
     /**
@@ -104,7 +96,7 @@ final class BaseInquiry {
         boolean leaks = onBase != null && onBase.kind() == Failure.Kind.LEAK;
         sweeps.logWithoutVariants(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
         if (crashes) {
-            return confirmedOnBase(Rule.SAME_ON_BASE);
+            return Optional.of(disputed.excusePatch(Rule.SAME_ON_BASE));
         }
         return leaks ? unconfirmed(Reason.BASE_FAILS_OTHERWISE) : Optional.empty();
     }
@@ -153,7 +145,7 @@ final class BaseInquiry {
             boolean leaksOnlyOnBase = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
             if (leaksOnlyOnBase && onBase.amount() >= finding.failure().amount()) {
                 sweeps.logWithoutVariants(Question.OTHER_SLAB_CACHE, Answer.FAILS);
-                return confirmedOnBase(Rule.BASE_FAILS_TOO);
+                return Optional.of(disputed.excusePatch(Rule.BASE_FAILS_TOO));
             }
         }
         sweeps.logWithoutVariants(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
@@ -165,101 +157,6 @@ final class BaseInquiry {
                 && LeakCounter.named(failure.subject(), disputed.kernel().pageSize())
                         .filter(LeakCounter::isSlab)
                         .isPresent();
-    }
-
-    /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
-    private Optional<Judgement> tryOtherTimings() {
-        // The budget limits the work that the variants may take. A possible security bug can get a larger budget.
-        int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.DEFAULT_BUDGET;
-        Stream<Finding> variants = Timing.variants(base, trimmed, budget);
-        Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
-        if (retimed == null) {
-            return Optional.empty();
-        }
-        // Even if the base leaks on one error path, the patch may have added another error path that leaks.
-        if (countLeakingErrorPaths(patched, finding) > countLeakingErrorPaths(base, retimed)) {
-            return unconfirmed(Reason.MORE_ERROR_PATHS);
-        }
-        return Optional.of(new Known(finding, Rule.OTHER_TIMING));
-    }
-
-    /**
-     * Whether the base shows the failure in a variant. Also sets {@link #timingHarmsBase} if the run shows any possible
-     * security bug.
-     */
-    private boolean baseShowsRetimed(Finding variant) {
-        List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
-        timingHarmsBase |=
-                failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
-        return disputed.containsFailure(failures, variant.failure());
-    }
-
-    /**
-     * Makes each allocation fail in turn, and counts how many of these runs have the leak. 0 if the failure is no leak.
-     */
-    private long countLeakingErrorPaths(Runner runner, Finding leak) {
-        if (!disputed.isLeak()) {
-            return 0;
-        }
-        Stream<Finding> withOtherFailedAllocation = Timing.allocationVariants(runner, leak);
-        return withOtherFailedAllocation
-                .filter(variant -> disputed.showsAgain(runner, variant))
-                .count();
-    }
-
-    /** Starts the program later, and so with other page frames. */
-    private Optional<Judgement> tryOtherFrames() {
-        if (disputed.isLeak()) {
-            // The variants below run an extra program, which could make a cache grow. Variants get only a short leak
-            // check, which would mistake that growth for the leak.
-            return Optional.empty();
-        }
-        // Each disturbance runs another program first, which shifts the time and the free page frames.
-        Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
-        Finding disturbed = sweeps.findWithinBudget(
-                Question.OTHER_FRAMES,
-                Timing.DEFAULT_BUDGET,
-                variants,
-                variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
-        return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
-    }
-
-    /** Varies the settings for swap and reclaim, but only if the failure matches a known bug of the base. */
-    private Optional<Judgement> tryOtherSettings() {
-        if (!baseBugs.hasBugCovering(finding)) {
-            return Optional.empty();
-        }
-        Stream<Finding> variants = otherSetups().stream()
-                .map(setup -> new Program(setup, trimmed.program().calls()))
-                .filter(this::canRunUnchanged)
-                .map(trimmed::withLastProgram);
-        Finding other = sweeps.findFirst(
-                Question.OTHER_SETTINGS,
-                BaseSweeps.UNLIMITED_BUDGET,
-                variants,
-                variant -> variant.failsAlikeOn(base) && disputed.patchAddsNoLeak(variant));
-        return other == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_SETTINGS);
-    }
-
-    /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
-    private boolean canRunUnchanged(Program program) {
-        boolean hasAllFeatures = disputed.kernel().missingFeatureFor(program) == null;
-        return hasAllFeatures && program.equals(program.withoutUndefinedCalls());
-    }
-
-    /**
-     * Returns copies of the program's setup, its line of settings. Each copy changes one setting for swap or reclaim.
-     */
-    private List<Call> otherSetups() {
-        Call setup = trimmed.program().setup();
-        List<Call> setups = new ArrayList<>();
-        setups.add(setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)));
-        setups.add(setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"));
-        setups.add(setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
-        // Try each kind of swap device. The kind matters, since the kernel frees swap slots early once a device is half
-        // full, and a small device is soon half full.
-        Arg.SWAP.words().forEach(device -> setups.add(setup.with(Arg.SWAP, device)));
-        return setups;
     }
 
     /**
@@ -282,12 +179,6 @@ final class BaseInquiry {
     private @Nullable Failure baseFailureExceptLeak(Finding programs) {
         Failure failure = programs.runOn(base, Runner.FEW_LEAK_READINGS).failure();
         return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;
-    }
-
-    /** Records that the base has the bug, and returns the judgement that excuses the patch. */
-    private Optional<Judgement> confirmedOnBase(Rule rule) {
-        baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
-        return Optional.of(new Known(finding, rule));
     }
 
     private Optional<Judgement> unconfirmed(Reason reason) {

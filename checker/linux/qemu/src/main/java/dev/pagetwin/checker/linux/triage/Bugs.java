@@ -40,7 +40,7 @@ public final class Bugs {
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /** The signatures that have used up their one extra triage. See {@link #grantExtraTriage}. */
+    /** The signatures that have used up their one extra triage. See {@link #deservesExtraTriage}. */
     private final Set<Signature> retriedSignatures = new HashSet<>();
 
     /** Is told before and after a failure is triaged. */
@@ -106,12 +106,23 @@ public final class Bugs {
         List<Bug> sameTitle = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(unshrunk.failure()))
                 .toList();
-        boolean isWrongValue = unshrunk.failure().source() == Failure.Source.OBSERVATION;
-        int wantedExamples = isWrongValue ? TRIAGES_PER_WRONG_VALUE : 1;
-        boolean hasEnoughExamples = sameTitle.stream().mapToInt(Bug::count).sum() >= wantedExamples;
-        if (hasEnoughExamples && !grantExtraTriage(unshrunk, sameTitle)) {
-            return seenAgain(sameTitle.get(0));
+        if (!hasEnoughExamples(unshrunk.failure(), sameTitle)) {
+            return triageAndAdd(unshrunk);
         }
+        if (deservesExtraTriage(unshrunk, sameTitle)) {
+            retriedSignatures.add(unshrunk.signature());
+            return triageAndAdd(unshrunk);
+        }
+        return countAgain(sameTitle.get(0));
+    }
+
+    private static boolean hasEnoughExamples(Failure failure, List<Bug> sameTitle) {
+        boolean isWrongValue = failure.source() == Failure.Source.OBSERVATION;
+        int wantedExamples = isWrongValue ? TRIAGES_PER_WRONG_VALUE : 1;
+        return sameTitle.stream().mapToInt(Bug::count).sum() >= wantedExamples;
+    }
+
+    private Bug triageAndAdd(Finding unshrunk) {
         Runnable discardSaved = listener.save(unshrunk);
         TriageResult result = judge.triage(unshrunk, /* shrink= */ true);
         Bug bug = mergeOrAdd(result.judgement().finding().signature(), result);
@@ -122,28 +133,29 @@ public final class Bugs {
     }
 
     /**
-     * Decides whether a failure is triaged after all, although there are enough examples with its title. That is
-     * granted if only counting the failure could hide a different bug, and at most once for each signature.
+     * Whether a failure is triaged after all, although there are enough examples with its title. That is so if it may
+     * be another bug, which counting it would hide. Each signature gets at most one such triage.
      *
      * @param sameTitle the new bugs with the failure's title
      */
-    private boolean grantExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
-        // A baseline is a file that lists accepted bugs. If it lists all bugs with this title, a failure that is merged
-        // with them goes unnoticed. A mere difference from the unpatched kernel is likely to be listed there as well.
-        boolean isDifferenceFromUnpatched = unshrunk.failure().source() == Failure.Source.BASE;
-        boolean mayBeAccepted =
-                isDifferenceFromUnpatched || sameTitle.stream().allMatch(bug -> judge.isInBaseline(bug.finding()));
+    private boolean deservesExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
         // A promise is a guarantee of the kernel's ABI. It has several test programs, and each can show a separate bug.
-        boolean mergingCouldHideBug = mayBeAccepted || Promise.isTest(unshrunk.program());
-        if (!mergingCouldHideBug) {
+        boolean countingCouldHideBug = mayPassAsAccepted(unshrunk, sameTitle) || Promise.isTest(unshrunk.program());
+        if (!countingCouldHideBug) {
             return false;
         }
         boolean fitsExistingBug = sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
-        if (fitsExistingBug) {
-            return false;
-        }
-        boolean isFirstExtraTriage = retriedSignatures.add(unshrunk.signature());
-        return isFirstExtraTriage;
+        return !fitsExistingBug && !retriedSignatures.contains(unshrunk.signature());
+    }
+
+    /**
+     * Whether a failure might go unnoticed if it were counted under one of these bugs. That happens if the bug is in
+     * the <i>baseline</i>, a file that lists the bugs which the user accepts.
+     */
+    private boolean mayPassAsAccepted(Finding unshrunk, List<Bug> sameTitle) {
+        // A mere difference from the unpatched kernel is likely to be listed in a baseline.
+        boolean isDifferenceFromUnpatched = unshrunk.failure().source() == Failure.Source.BASE;
+        return isDifferenceFromUnpatched || sameTitle.stream().allMatch(bug -> judge.isInBaseline(bug.finding()));
     }
 
     /** Counts a judged failure as a case of the first bug that it fits. If it fits no bug, adds a bug for it. */
@@ -151,7 +163,7 @@ public final class Bugs {
         Judgement judgement = result.judgement();
         for (Bug old : bugs) {
             if (old.covers(signature, judgement)) {
-                return seenAgain(old);
+                return countAgain(old);
             }
         }
         Bug bug = new Bug(
@@ -161,7 +173,7 @@ public final class Bugs {
         return bug;
     }
 
-    private Bug seenAgain(Bug bug) {
+    private Bug countAgain(Bug bug) {
         Bug again = bug.seenAgain(1);
         bugs.set(bugs.indexOf(bug), again);
         return again;

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import java.util.List;
 
 /**
@@ -38,6 +39,12 @@ record DisputedFailure(
         Finding trimmed = finding.withoutCallsAfterFailure();
         int leakReadings = trimmed.leakReadingsNeededOn(patched);
         return new DisputedFailure(patched, base, kernel, baseBugs, finding, trimmed, leakReadings);
+    }
+
+    /** Records that the base has the bug too, and returns the judgement that says so. */
+    Judgement excusePatch(Judgement.Rule rule) {
+        baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
+        return new Judgement.Known(finding, rule);
     }
 
     boolean isLeak() {

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * that). But a harmless patch can make an old bug easier to reach, so that the base needs one call more, or another
  * order of calls. So this class runs the {@link NearbyPrograms}, which differ from the failing program by one edit.
  *
- * <p>If the base does not show the bug, the patch is to blame. This class then also decides whether the failure is safe
- * to publish. A program that might show a security bug of the base could work against released kernels.
+ * <p>If the base does not show the bug, the patch is to blame, and the judgement is {@link New}. A {@link
+ * PublicationCheck} then says whether the failing program may be published.
  *
  * <p>A <i>sweep</i> runs a series of programs on the base, until one shows the bug or the sweep's budget is spent. A
  * program's <i>timing</i> is the delays of its races, and which of its allocations are made to fail (fail-nth).
@@ -35,15 +35,13 @@ final class NearbyInquiry {
 
     private final BaseSweeps sweeps;
     private final SameBugCheck sameBugCheck;
-
-    /** Whether the failing programs, run with another timing, have already shown a security bug of the base. */
-    private final boolean timingHarmsBase;
+    private final PublicationCheck publication;
 
     NearbyInquiry(DisputedFailure disputed, BaseSweeps sweeps, boolean timingHarmsBase) {
         this.disputed = disputed;
         this.sweeps = sweeps;
         this.sameBugCheck = new SameBugCheck(disputed);
-        this.timingHarmsBase = timingHarmsBase;
+        this.publication = new PublicationCheck(disputed, sweeps, timingHarmsBase);
     }
 
     Judgement judge() {
@@ -51,26 +49,18 @@ final class NearbyInquiry {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
             // A single call has found that the kernel breaks a rule of the MTE ABI. Such a call has its own thread and
             // its own page. No other call can change its result, so nearby programs would show nothing new.
-            return new New(finding, /* baseCleared= */ !timingHarmsBase);
+            return new New(finding, /* baseCleared= */ !publication.timingHarmsBase());
         }
         if (baseFailsNearby()) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
-        // The sweep has found nothing. That is no proof if it was cut short, or if the failure depends on timing: the
-        // nearby programs keep the timing that fails on the patched kernel, and the base may need another timing.
-        boolean dependsOnTiming = Timing.dependsOnTiming(disputed.trimmed());
-        boolean mayBeOldBug = sweeps.wasCutShort(Question.NEARBY_PROGRAMS) || dependsOnTiming;
-        if (mayBeOldBug && baseIsKnownToHaveThisCrash()) {
+        if (mayHaveMissedOldBug() && baseIsKnownToHaveThisCrash()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        // A failure that resembles a security bug of the base is published only after exhaustive sweeps. If it depends
-        // on timing, these include a second sweep, which varies the timing of each nearby program. That sweep is
-        // costly, so it is skipped if the failure has to stay private anyway.
-        boolean needsRetimedSweep = dependsOnTiming && disputed.deservesExhaustiveSweeps() && isSafeToPublish();
-        if (needsRetimedSweep && baseFailsNearbyWhenRetimed()) {
+        if (needsRetimedSweep() && baseFailsNearbyWhenRetimed()) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
-        return new New(finding, /* baseCleared= */ isSafeToPublish());
+        return new New(finding, /* baseCleared= */ publication.isAllowed());
     }
 
     private boolean baseFailsNearby() {
@@ -99,10 +89,28 @@ final class NearbyInquiry {
         return sameBugCheck.baseHasBugIn(variant.program());
     }
 
+    /**
+     * Whether the base may have the bug although no nearby program has shown it. The sweep may have been cut short. Or
+     * the base needs another timing: the nearby programs keep the timing that fails on the patched kernel.
+     */
+    private boolean mayHaveMissedOldBug() {
+        return Timing.dependsOnTiming(disputed.trimmed()) || sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
+    }
+
     private boolean baseIsKnownToHaveThisCrash() {
         Finding finding = disputed.finding();
         boolean isCrash = finding.failure().source().hasKernelStack();
         return disputed.baseBugs().wasSeenOnBase(finding) && isCrash;
+    }
+
+    /**
+     * Whether a second sweep must vary the timing of each nearby program. That is costly. It is done only for a failure
+     * that resembles a security bug of the base, and only if nothing else keeps the program private anyway.
+     */
+    private boolean needsRetimedSweep() {
+        return Timing.dependsOnTiming(disputed.trimmed())
+                && disputed.deservesExhaustiveSweeps()
+                && publication.isAllowed();
     }
 
     private boolean baseFailsNearbyWhenRetimed() {
@@ -119,28 +127,5 @@ final class NearbyInquiry {
     private boolean baseHasBugWhenRetimed(Finding nearby) {
         return Timing.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
                 && !sameBugCheck.failsOnBase(nearby.program());
-    }
-
-    /** Whether the sweeps so far leave no reason to keep the failure private. */
-    private boolean isSafeToPublish() {
-        // Anyone who replays a published program with "pagetwin linux replay" also tries other timings of it. That
-        // would reveal the base's security bug, even if the failure of the patched kernel is harmless.
-        if (timingHarmsBase) {
-            return false;
-        }
-        if (!disputed.resemblesSecurityBugOfBase()) {
-            return true;
-        }
-        boolean allTimingsTried = !Timing.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
-        return allTimingsTried && !sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
-    }
-
-    private boolean timingSweepsWereExhaustive() {
-        // Some failures need earlier programs to run first. The sweeps vary only the failing program.
-        boolean variedAllPrograms = disputed.trimmed().earlier().isEmpty();
-        return disputed.deservesExhaustiveSweeps()
-                && variedAllPrograms
-                && !sweeps.wasCutShort(Question.OTHER_TIMING)
-                && !sweeps.wasCutShort(Question.NEARBY_TIMING);
     }
 }

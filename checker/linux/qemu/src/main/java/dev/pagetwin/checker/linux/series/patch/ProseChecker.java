@@ -91,26 +91,45 @@ final class ProseChecker {
     void checkAndSkipLine() {
         refuseOtherFormats();
         refuseDamagedHeaders();
+        rememberDiffstatPath();
+        if (isEndOfDiff()) {
+            place = Place.MESSAGE;
+        } else if (place == Place.NEXT_TO_HUNK && isEmptyLine()) {
+            place = Place.BELOW_HUNK;
+        } else if (place != Place.MESSAGE && lines.current().matches(ADDED_OR_DELETED_LINE)) {
+            checkPlusOrMinusOutsideHunk();
+        } else if (isIndentedHunkHeader() || namesFileOnOneSideOnly()) {
+            possiblyLostChanges.add(lines.current().strip());
+        }
+        hasSeenBinaryPatch |= lines.current().startsWith("GIT binary patch");
+        lines.advance();
+    }
+
+    private void rememberDiffstatPath() {
         Matcher diffstat = DIFFSTAT.matcher(lines.current());
         if (diffstat.lookingAt()) {
             diffstatPaths.add(String.valueOf(diffstat.group(1)));
         }
-        String text = lines.current().strip();
-        // A blank line with a leading space may be a context line of the hunk, so it does not count as empty.
-        boolean isEmptyLine = text.isEmpty() && !lines.current().startsWith(" ");
+    }
+
+    private boolean isEndOfDiff() {
         // A "--- " header also starts with two dashes, but does not end the diff.
-        if (lines.currentStartsWith(END_OF_DIFF) && !lines.currentStartsWith(FILE_HEADER)) {
-            place = Place.MESSAGE;
-        } else if (place == Place.NEXT_TO_HUNK && isEmptyLine) {
-            place = Place.BELOW_HUNK;
-        } else if (place != Place.MESSAGE && lines.current().matches(ADDED_OR_DELETED_LINE)) {
-            checkPlusOrMinusOutsideHunk();
-        } else if (text.startsWith("@@ -") || text.matches("Only in \\S+: \\S+")) {
-            // An indented hunk header, or a file that diff -r found on one side only.
-            possiblyLostChanges.add(text);
-        }
-        hasSeenBinaryPatch |= lines.current().startsWith("GIT binary patch");
-        lines.advance();
+        return lines.currentStartsWith(END_OF_DIFF) && !lines.currentStartsWith(FILE_HEADER);
+    }
+
+    private boolean isEmptyLine() {
+        // A blank line with a leading space may be a context line of the hunk, so it does not count as empty.
+        return lines.current().isBlank() && !lines.current().startsWith(" ");
+    }
+
+    private boolean isIndentedHunkHeader() {
+        // A header that is not indented has been refused already.
+        return lines.current().strip().startsWith("@@ -");
+    }
+
+    /** Whether {@code diff -r} says here that only one of its two trees has a file. */
+    private boolean namesFileOnOneSideOnly() {
+        return lines.current().strip().matches("Only in \\S+: \\S+");
     }
 
     /** Refuses an ed script, a context diff, and a binary diff without its contents. */

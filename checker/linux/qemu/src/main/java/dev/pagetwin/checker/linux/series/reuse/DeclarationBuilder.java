@@ -1,12 +1,10 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds one top-level {@link Declaration} of preprocessed C from its tokens, and notices where the declaration ends.
@@ -28,31 +26,24 @@ final class DeclarationBuilder {
     private static final Set<String> ATTRIBUTES_WITH_EFFECT = Set.of(
             "used retain alias weak weakref ifunc symver copy constructor destructor externally_visible".split(" "));
 
-    /**
-     * The keywords that cannot be part of a prototype. They tell a call, such as {@code return f(}, from a prototype,
-     * such as {@code int f(}.
-     */
-    private static final Set<String> NOT_IN_PROTOTYPE = Set.of(
-            "return else do case sizeof typeof __typeof __typeof__ __typeof_unqual__ asm __asm __asm__".split(" "));
-
-    /**
-     * The value of {@link #attributeDepth} and {@link #asmDepth} outside those constructs. It is greater than any real
-     * depth, so a test such as {@code depth >= attributeDepth} is then false.
-     */
-    private static final int OUTSIDE = Integer.MAX_VALUE;
-
     /** The source file in which the declaration begins. */
     private final String file;
 
     private final int firstLine;
+    /** The latest line of {@link #file} that has given a token. */
+    private int lastLine;
+
     /** All tokens so far, each followed by a space. */
     private final StringBuilder text = new StringBuilder();
+    /** The length of the {@link #text} up to the top-level opening brace; 0 until that brace is read. */
+    private int headLength;
     /**
      * Records where the source lines begin in {@link #text}, so that declarations with other line breaks can be told
      * apart. {@code "17+2 "} means that the text from offset 17 on is 2 lines below the first line. {@code "17 a.h:9 "}
      * means that it is from line 9 of another file.
      */
     private final StringBuilder layout = new StringBuilder();
+
     /** All identifiers so far. */
     private final Set<String> mentions = new HashSet<>();
     /** The names of the structs, unions and enums that the declaration defines. */
@@ -61,24 +52,10 @@ final class DeclarationBuilder {
     /** The tokens outside all brackets, such as <code>int f ( {</code>. They tell what kind of declaration this is. */
     private final DeclarationOutline outline = new DeclarationOutline();
 
-    /**
-     * The words and stars with which the current statement in a block begins, such as {@code extern int * f}. Any other
-     * token sets this to null, until the next statement begins. See {@link #watchForExternalDeclaration}.
-     */
-    private @Nullable List<String> statementStart;
+    private final BracketNesting nesting = new BracketNesting();
+    private final InnerDeclarationFinder innerDeclarations = new InnerDeclarationFinder();
 
-    /** The latest line of {@link #file} that has given a token. */
-    private int lastLine;
-    /** The length of the {@link #text} up to the top-level opening brace; 0 until that brace is read. */
-    private int headLength;
-    /** The number of open brackets of any kind. */
-    private int depth;
-    /** While an {@code __attribute__} is being read, the depth inside its outer parentheses; else {@link #OUTSIDE}. */
-    private int attributeDepth = OUTSIDE;
-    /** While an {@code asm} statement is being read, the depth inside its parentheses; else {@link #OUTSIDE}. */
-    private int asmDepth = OUTSIDE;
-
-    /** Whether the declaration has a construct that affects the object even if the declaration is unused. */
+    /** Whether a pragma, an attribute or an asm statement affects the object even if the declaration is unused. */
     private boolean affectsObjectIfUnused;
     /** Whether a value of {@code __COUNTER__} may reach the object's code or data. */
     private boolean usesCounter;
@@ -113,14 +90,13 @@ final class DeclarationBuilder {
     /** Adds an identifier, a keyword or a number. */
     void addWord(String word) {
         if (word.equals("__attribute__") || word.equals("__attribute")) {
-            // The minimum keeps the depth of the outer attribute if attributes are nested.
-            attributeDepth = Math.min(attributeDepth, depth + 1);
+            nesting.beginAttribute();
         } else if (ASM.contains(word)) {
-            asmDepth = depth + 1;
+            nesting.beginAsm();
             // At the top level, asm either emits code or gives a symbol another name. Both affect the object even if
             // nothing uses the declaration.
-            affectsObjectIfUnused |= depth == 0;
-        } else if (isInAttribute()) {
+            affectsObjectIfUnused |= nesting.isAtTopLevel();
+        } else if (nesting.isInAttributeArguments()) {
             // gcc accepts both "used" and "__used__".
             affectsObjectIfUnused |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
         }
@@ -139,7 +115,7 @@ final class DeclarationBuilder {
 
     /** Adds a string or character literal, with its quotes. */
     void addLiteral(String literal) {
-        if (depth == asmDepth) {
+        if (nesting.isDirectlyInAsm()) {
             // The literal is the text of an asm statement.
             usesCounter |= InlineAssembly.usesCounterAsValue(literal);
             // BUG and WARN write their line number into this text. Make it relative to the declaration's first line, so
@@ -147,7 +123,7 @@ final class DeclarationBuilder {
             append(literal.contains("__bug_table") ? InlineAssembly.withRelativeBugLine(literal, firstLine) : literal);
             return;
         }
-        if (isInAttribute()) {
+        if (nesting.isInAttributeArguments()) {
             // An attribute such as alias("f") names a function in a string. Record the string without its quotes.
             mentions.add(literal.substring(1, literal.length() - 1));
         } else {
@@ -156,26 +132,21 @@ final class DeclarationBuilder {
         append(literal);
     }
 
-    /** Whether the current token is inside the parentheses of an {@code __attribute__}. */
-    private boolean isInAttribute() {
-        return depth >= attributeDepth;
-    }
-
     /** Adds a bracket or an operator, and returns whether it ends the declaration. */
     boolean addPunctuation(String token) {
         append(token);
         char symbol = token.charAt(0);
-        if (symbol == '{' && depth == 0) {
+        if (symbol == '{' && nesting.isAtTopLevel()) {
             beginBody();
         }
         if (symbol == '(' || symbol == '[' || symbol == '{') {
-            depth++;
+            nesting.openBracket();
         } else if (symbol == ')' || symbol == ']' || symbol == '}') {
-            closeBracket();
+            nesting.closeBracket();
         }
         // Only a function definition ends at its closing brace. After the closing brace of a type or an initial value,
         // the declaration goes on to a semicolon.
-        return depth == 0 && (symbol == ';' || (symbol == '}' && outline.isFunctionDefinition()));
+        return nesting.isAtTopLevel() && (symbol == ';' || (symbol == '}' && outline.isFunctionDefinition()));
     }
 
     /** Handles a top-level opening brace. */
@@ -187,66 +158,15 @@ final class DeclarationBuilder {
         }
     }
 
-    /** Leaves one level of brackets, which may end an attribute or an asm statement. */
-    private void closeBracket() {
-        if (depth == attributeDepth) {
-            attributeDepth = OUTSIDE;
-        }
-        if (depth == asmDepth) {
-            asmDepth = OUTSIDE;
-        }
-        depth--;
-    }
-
-    /**
-     * Adds a token of any kind to the text. A token outside attributes is also checked for an external declaration and,
-     * if it is outside all brackets, added to the outline.
-     */
+    /** Adds a token of any kind to the text. Unless it belongs to an attribute, passes it on to be analysed. */
     private void append(String token) {
         text.append(token).append(' ');
-        if (attributeDepth == OUTSIDE) {
-            if (depth == 0) {
+        if (!nesting.isReadingAttribute()) {
+            if (nesting.isAtTopLevel()) {
                 outline.add(token);
             }
-            watchForExternalDeclaration(token);
+            innerDeclarations.add(token);
         }
-    }
-
-    /**
-     * Watches for a statement inside a block that declares an external name, such as {@code extern int v;} or
-     * {@code int f(void);}. gcc applies such a declaration to the whole file, even if the function around it is never
-     * used. That function therefore affects the object.
-     */
-    private void watchForExternalDeclaration(String token) {
-        List<String> leadingWords = statementStart;
-        if (leadingWords != null) {
-            boolean isWord = Character.isJavaIdentifierStart(token.charAt(0));
-            boolean isPointerStar = token.equals("*") && !leadingWords.isEmpty();
-            if (isWord || isPointerStar) {
-                leadingWords.add(token);
-                return;
-            }
-            // This token ends the leading words, so they can now be judged.
-            affectsObjectIfUnused |= declaresExternalName(leadingWords, token);
-        }
-        // A new statement begins after a brace or a semicolon.
-        boolean statementFollows = "{};".contains(token);
-        statementStart = statementFollows ? new ArrayList<>() : null;
-    }
-
-    /** Whether a statement that begins with these words and this next token is a prototype or an extern variable. */
-    private static boolean declaresExternalName(List<String> leadingWords, String nextToken) {
-        // A declaration has at least a type and a name.
-        if (leadingWords.size() < 2) {
-            return false;
-        }
-        // A name made with __COUNTER__ is unique, so no other code can refer to it.
-        String name = leadingWords.get(leadingWords.size() - 1);
-        if (name.contains(Preprocessed.COUNTER)) {
-            return false;
-        }
-        boolean isPrototype = nextToken.equals("(") && Collections.disjoint(leadingWords, NOT_IN_PROTOTYPE);
-        return isPrototype || leadingWords.contains("extern");
     }
 
     /**
@@ -263,7 +183,8 @@ final class DeclarationBuilder {
         // The head is the text before the body, or the whole text if there is no body.
         int finalHeadLength = headLength == 0 ? text.length() : headLength;
         // A declaration is removable if it has no effect while it is unused. An empty name means "not removable".
-        String nameIfRemovable = affectsObjectIfUnused ? "" : outline.nameIfRemovable();
+        boolean alwaysAffectsObject = affectsObjectIfUnused || innerDeclarations.hasFoundExternalName();
+        String nameIfRemovable = alwaysAffectsObject ? "" : outline.nameIfRemovable();
         return new Declaration(
                 text.toString(),
                 layout.toString(),

@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.triage.Attempt.Question;
+import dev.pagetwin.checker.linux.triage.Judgement.Known;
+import dev.pagetwin.checker.linux.triage.Judgement.Reason;
+import dev.pagetwin.checker.linux.triage.Judgement.Rule;
+import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Looks for a patched kernel's failure on the <i>base</i>, the kernel without the patch, for a {@link BaseInquiry}. The
+ * failing test programs do not show it there. So this class runs <i>variants</i> of them, which make the same calls
+ * with another timing, other page frames or other settings.
+ *
+ * <p>Each {@code try} method returns a judgement if the base fails in a variant, and is empty otherwise.
+ */
+final class VariantInquiry {
+    /** The failure with the two kernels. It tells whether another run has shown the same failure. */
+    private final DisputedFailure disputed;
+
+    private final Runner base;
+    /** Runs variants until one shows the bug, and logs each question with its answer. */
+    private final BaseSweeps sweeps;
+
+    /** The failure of the patched kernel, with the programs that cause it. */
+    private final Finding finding;
+
+    /** The same finding, with the program cut off after the failing call. */
+    private final Finding trimmed;
+
+    private boolean timingHarmsBase;
+
+    VariantInquiry(DisputedFailure disputed, BaseSweeps sweeps) {
+        this.disputed = disputed;
+        this.base = disputed.base();
+        this.sweeps = sweeps;
+        this.finding = disputed.finding();
+        this.trimmed = disputed.trimmed();
+    }
+
+    /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
+    Optional<Judgement> tryOtherTimings() {
+        // The budget limits the work that the variants may take. A possible security bug can get a larger budget.
+        int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.DEFAULT_BUDGET;
+        Stream<Finding> variants = Timing.variants(base, trimmed, budget);
+        Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
+        if (retimed == null) {
+            return Optional.empty();
+        }
+        // Even if the base leaks on one error path, the patch may have added another error path that leaks.
+        if (countLeakingErrorPaths(disputed.patched(), finding) > countLeakingErrorPaths(base, retimed)) {
+            return Optional.of(new Unconfirmed(finding, Reason.MORE_ERROR_PATHS));
+        }
+        return Optional.of(new Known(finding, Rule.OTHER_TIMING));
+    }
+
+    /** Whether {@link #tryOtherTimings} has seen a possible security bug of the base. */
+    boolean timingHarmsBase() {
+        return timingHarmsBase;
+    }
+
+    /**
+     * Whether the base shows the failure in a variant. Also sets {@link #timingHarmsBase} if the run shows any possible
+     * security bug.
+     */
+    private boolean baseShowsRetimed(Finding variant) {
+        List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
+        timingHarmsBase |=
+                failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
+        return disputed.containsFailure(failures, variant.failure());
+    }
+
+    /**
+     * Makes each allocation fail in turn, and counts how many of these runs have the leak. 0 if the failure is no leak.
+     */
+    private long countLeakingErrorPaths(Runner runner, Finding leak) {
+        if (!disputed.isLeak()) {
+            return 0;
+        }
+        Stream<Finding> withOtherFailedAllocation = Timing.allocationVariants(runner, leak);
+        return withOtherFailedAllocation
+                .filter(variant -> disputed.showsAgain(runner, variant))
+                .count();
+    }
+
+    /** Starts the program later, and so with other page frames. */
+    Optional<Judgement> tryOtherFrames() {
+        if (disputed.isLeak()) {
+            // The variants below run an extra program, which could make a cache grow. Variants get only a short leak
+            // check, which would mistake that growth for the leak.
+            return Optional.empty();
+        }
+        // Each disturbance runs another program first, which shifts the time and the free page frames.
+        Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
+        Finding disturbed = sweeps.findWithinBudget(
+                Question.OTHER_FRAMES,
+                Timing.DEFAULT_BUDGET,
+                variants,
+                variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
+        return disturbed == null ? Optional.empty() : Optional.of(disputed.excusePatch(Rule.OTHER_FRAMES));
+    }
+
+    /** Varies the settings for swap and reclaim, but only if the failure matches a known bug of the base. */
+    Optional<Judgement> tryOtherSettings() {
+        if (!disputed.baseBugs().hasBugCovering(finding)) {
+            return Optional.empty();
+        }
+        Stream<Finding> variants = otherSetups().stream()
+                .map(setup -> new Program(setup, trimmed.program().calls()))
+                .filter(this::canRunUnchanged)
+                .map(trimmed::withLastProgram);
+        Finding other = sweeps.findFirst(
+                Question.OTHER_SETTINGS,
+                BaseSweeps.UNLIMITED_BUDGET,
+                variants,
+                variant -> variant.failsAlikeOn(base) && disputed.patchAddsNoLeak(variant));
+        return other == null ? Optional.empty() : Optional.of(disputed.excusePatch(Rule.OTHER_SETTINGS));
+    }
+
+    /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
+    private boolean canRunUnchanged(Program program) {
+        boolean hasAllFeatures = disputed.kernel().missingFeatureFor(program) == null;
+        return hasAllFeatures && program.equals(program.withoutUndefinedCalls());
+    }
+
+    /**
+     * Returns copies of the program's setup, its line of settings. Each copy changes one setting for swap or reclaim.
+     */
+    private List<Call> otherSetups() {
+        Call setup = trimmed.program().setup();
+        List<Call> setups = new ArrayList<>();
+        setups.add(setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)));
+        setups.add(setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"));
+        setups.add(setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
+        // Try each kind of swap device. The kind matters, since the kernel frees swap slots early once a device is half
+        // full, and a small device is soon half full.
+        Arg.SWAP.words().forEach(device -> setups.add(setup.with(Arg.SWAP, device)));
+        return setups;
+    }
+}
