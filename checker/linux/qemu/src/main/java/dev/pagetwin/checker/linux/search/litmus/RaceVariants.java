@@ -46,11 +46,10 @@ final class RaceVariants {
         }
         List<Variant> variants = new ArrayList<>();
         for (int cpus = minCpus; cpus <= maxCpus; cpus++) {
-            for (int preemptedCall = 0; preemptedCall <= otherRacingCalls; preemptedCall++) {
-                Variant variant = of(program, first, preemptedCall, cpus, kernel);
+            for (int preempted = first; preempted <= first + otherRacingCalls; preempted++) {
+                Variant variant = of(program, first, preempted, cpus, kernel);
                 if (variant == null) {
-                    String call =
-                            program.calls().get(first + preemptedCall).type().text();
+                    String call = program.calls().get(preempted).type().text();
                     notes.add("left out: preempting " + call + ", which the executor cannot do in this race");
                 } else {
                     variants.add(variant);
@@ -63,40 +62,51 @@ final class RaceVariants {
     /**
      * Returns one variant. Returns null if the executor, the program in the guest that makes the calls, cannot run it.
      *
-     * @param first the index of the race's first call
-     * @param preemptedCall the position of the preempted call within the race. In the example above, it is 0 for A, 1
-     *     for B and 2 for C
+     * @param first the index in {@code written} of the race's first call, A
+     * @param preempted the index in {@code written} of the call that is to be preempted: A, B or C
      */
-    static @Nullable Variant of(Program written, int first, int preemptedCall, int cpus, Capabilities kernel) {
+    private static @Nullable Variant of(Program written, int first, int preempted, int cpus, Capabilities kernel) {
         List<Call> calls = new ArrayList<>(written.calls());
-        // For each element of calls, its index in the program as written.
-        List<Integer> writtenIndexes =
-                new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
-        if (preemptedCall > 0) {
-            // Move A behind the call that it is to preempt, the victim: A B C becomes B A C or B C A. The victim then
-            // races against the one call that follows it. A value of 0 removes an argument that no longer applies.
-            Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
-            int victim = first + preemptedCall - 1;
-            calls.set(
-                    victim,
-                    calls.get(victim).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
-            calls.add(victim + 1, preempting);
-            Integer indexOfPreempting = writtenIndexes.remove(first);
-            writtenIndexes.add(victim + 1, indexOfPreempting);
+        if (preempted != first) {
+            letFirstCallPreempt(calls, first, preempted);
         }
         calls.add(first, drainLruBatches(written, calls.get(first).mm(), kernel));
-        writtenIndexes.add(first, Program.NO_CALL);
+
         // A program with a race must begin with FIRST_RACE, an empty race that creates the second thread.
-        int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
-        Program program = Variant.runnableFormOrNull(
-                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls))
-                        .followedBy(calls));
-        // For each call as written, its number in the new program, counted from 1.
+        List<Call> prologue = written.uses(Arg.RACE) ? Race.FIRST_RACE : List.of();
+        Call setup = written.setup().with(Arg.CPUS, cpus);
+        Program program = Variant.runnableFormOrNull(new Program(setup, prologue).followedBy(calls));
+        if (program == null) {
+            return null;
+        }
+
+        // A variant records where each of the written calls has ended up. Call numbers count from 1.
         List<Integer> callNumbers = IntStream.range(0, written.calls().size())
-                .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)
+                .mapToObj(index -> prologue.size() + newIndexOf(index, first, preempted) + 1)
                 .toList();
-        int preemptedIndex = callNumbers.get(first + preemptedCall) - 1;
-        return program == null ? null : new Variant(program, callNumbers, preemptedIndex);
+        return new Variant(program, callNumbers, /* sweptDelayCall= */ callNumbers.get(preempted) - 1);
+    }
+
+    /** Moves A behind the call that it is to preempt: A B C becomes B A C, or B C A. */
+    private static void letFirstCallPreempt(List<Call> calls, int first, int preempted) {
+        // The preempted call now races against the one call after it. A value of 0 removes an argument.
+        Call victim = calls.get(preempted).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0);
+        calls.set(preempted, victim);
+        Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
+        calls.add(preempted, preempting);
+    }
+
+    /** Returns the index of a written call after A has been moved, and the drain has been put before the race. */
+    private static int newIndexOf(int index, int first, int preempted) {
+        if (index < first) {
+            return index;
+        }
+        int drainCalls = 1;
+        if (index == first) {
+            return drainCalls + preempted;
+        }
+        boolean nowPrecedesFirst = index <= preempted;
+        return drainCalls + (nowPrecedesFirst ? index - 1 : index);
     }
 
     /**

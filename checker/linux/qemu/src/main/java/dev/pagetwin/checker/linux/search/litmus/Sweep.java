@@ -3,15 +3,12 @@ package dev.pagetwin.checker.linux.search.litmus;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Fact;
@@ -20,11 +17,10 @@ import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.monitor.Exemption;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -34,7 +30,8 @@ import java.util.stream.Collectors;
  * <p>A litmus test has several <em>cases</em>, each a short program. The <em>outcome</em> of a run, a
  * {@link RunOutcome}, is the values that the test asks to see. A case may have a race, in which one call is preempted
  * after some number of instructions, the <em>delay</em>. With {@code delay=*}, the case runs with many different
- * delays.
+ * after some number of instructions, the <em>delay</em>. With {@code delay=*}, the case runs with many different
+ * delays: it sweeps through them, which gives this class its name. {@link SweepPhases} chooses and makes the runs.
  *
  * <p>To compare two kernels, a caller creates a sweep for each, calls {@link #run} on both, and then calls:
  *
@@ -116,14 +113,19 @@ public final class Sweep implements Column {
      */
     public void lookForOutcomesOf(Sweep other) {
         for (SweptRace race : phases.races()) {
-            // A case runs in several variants, which differ in the preempted call and the number of CPUs. A delay
-            // applies only to its own variant. tallies() maps each outcome to the first run that had it.
-            other.runsOf(race.testCase()).tallies().forEach((outcome, firstRun) -> {
-                boolean isFromSameVariant = firstRun.variant().equals(race.variant());
-                if (isFromSameVariant && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
-                    phases.runDelaysAround(race, firstRun.delay());
-                }
-            });
+            // For each outcome that the other kernel has had, the first run that had it.
+            Map<RunOutcome, CaseRuns.Tally> theirRuns =
+                    other.runsOf(race.testCase()).tallies();
+            theirRuns.forEach((outcome, theirRun) -> lookForOutcome(race, outcome, theirRun));
+        }
+    }
+
+    private void lookForOutcome(SweptRace race, RunOutcome outcome, CaseRuns.Tally theirRun) {
+        // A case runs in several variants, which differ in the preempted call and the number of CPUs. A delay applies
+        // only to its own variant.
+        boolean isFromSameVariant = theirRun.variant().equals(race.variant());
+        if (isFromSameVariant && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
+            phases.runDelaysAround(race, theirRun.delay());
         }
     }
 
@@ -135,29 +137,31 @@ public final class Sweep implements Column {
      * @throws GuestException if QEMU fails
      */
     public void findNoiseAgainst(Sweep base) {
-        phases.runToleratingInterrupt(() -> findNoisyCases(base));
-    }
-
-    private void findNoisyCases(Sweep base) {
-        for (Litmus.Case testCase : cases) {
-            // Measurements, such as costs and counters, are left out of the comparison.
-            List<RunOutcome> ownOutcomes = runsOf(testCase).outcomesWithoutMeasures();
-            List<RunOutcome> baseOutcomes = base.runsOf(testCase).outcomesWithoutMeasures();
-            // A case cannot be compared if it fixes a delay, or which allocation fails. The same number would mean a
-            // different place in each build of the kernel.
-            boolean comparable =
-                    testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
-            if (comparable && !Set.copyOf(ownOutcomes).equals(Set.copyOf(baseOutcomes))) {
-                listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
-                // The difference is noise if it lies only in values that vary between runs on the same kernel.
-                boolean isNoise = new UnsteadyFacts(testCase, runner, base.runner)
-                        .isOnlyNoise(ownOutcomes, baseOutcomes, listener);
-                if (isNoise) {
+        phases.runToleratingInterrupt(() -> {
+            for (Litmus.Case testCase : cases) {
+                if (differsOnlyByNoise(testCase, base)) {
                     noisyCases.add(testCase);
                 }
             }
-        }
+        });
     }
+
+    /** Whether a case's outcomes differ from {@code base}, but only in values that vary between runs on one kernel. */
+    private boolean differsOnlyByNoise(Litmus.Case testCase, Sweep base) {
+        // Measurements, such as costs and counters, are left out of the comparison.
+        List<RunOutcome> ownOutcomes = runsOf(testCase).outcomesWithoutMeasures();
+        List<RunOutcome> baseOutcomes = base.runsOf(testCase).outcomesWithoutMeasures();
+        // A case cannot be compared if it fixes a delay, or which allocation fails. The same number would mean a
+        // different place in each build of the kernel.
+        boolean comparable = testCase.isComparableAcrossBuilds() && isComplete(testCase) && base.isComplete(testCase);
+        if (!comparable || Set.copyOf(ownOutcomes).equals(Set.copyOf(baseOutcomes))) {
+            return false;
+        }
+        listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
+        return new UnsteadyFacts(testCase, runner, base.runner).isOnlyNoise(ownOutcomes, baseOutcomes, listener);
+    }
+
+    // The results, for the report.
 
     /** Whether {@link #findNoiseAgainst} has put the differences of a case down to noise. */
     @Override
@@ -216,28 +220,7 @@ public final class Sweep implements Column {
 
     /** Describes the runs that were made and left out, one statement per line. */
     public List<String> describeRuns() {
-        Statistics statistics = results.statistics();
-        List<String> lines = new ArrayList<>();
-        if (statistics.get(Counter.SCHEDULES) > 0) {
-            lines.add(String.format(
-                    Locale.ROOT,
-                    "%s, %,d on two CPUs; the calls overlapped in %,d",
-                    Phrases.count(statistics.get(Counter.SCHEDULES), "schedule"),
-                    statistics.get(Counter.ON_TWO_CPUS),
-                    statistics.get(Counter.OVERLAPPED)));
-        }
-        if (!phases.races().isEmpty()) {
-            lines.add(phases.delaysDescription());
-        } else if (results.neverOverlapped()) {
-            lines.add("to make them overlap, put delay=* next to race=");
-        }
-        if (injectsFailures()) {
-            lines.add(Phrases.count(statistics.get(Counter.INJECTED), "injected failure"));
-        }
-        lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
-        lines.addAll(results.describeRunsWithoutOutcome());
-        lines.addAll(results.notesOnIndirectResults());
-        lines.addAll(phases.notes());
+        List<String> lines = SweepSummary.lines(results, phases, injectsFailures());
         lines.addAll(unknownFacts());
         return lines;
     }

@@ -51,6 +51,8 @@ public final class AddressSpace {
         this.memory = memory;
     }
 
+    // Building the program.
+
     /** An address space with no VMA yet. */
     static AddressSpace empty(Capabilities kernel, Mapping mapping) {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(mapping.setup()));
@@ -66,16 +68,6 @@ public final class AddressSpace {
             space = space.then(move);
         }
         return space;
-    }
-
-    /** The program so far. */
-    public Program program() {
-        return new Program(memory.setup(), calls);
-    }
-
-    /** The calls so far, followed by {@code furtherCalls}. */
-    public Program program(List<Call> furtherCalls) {
-        return program().followedBy(furtherCalls);
     }
 
     /** Returns the address space after a move, or null if the move cannot be made. */
@@ -94,27 +86,32 @@ public final class AddressSpace {
      */
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
         Memory after = predictIfSupported(new Program(memory.setup(), furtherCalls));
-        if (after == null) {
-            if (memory.isUnchecked()) {
-                return null;
-            }
-            Call uncheckedSetup = memory.setup().with(Arg.UNCHECKED, true);
-            return rebuiltWith(uncheckedSetup, program(furtherCalls).calls());
+        List<Call> allCalls = program(furtherCalls).calls();
+        if (after != null) {
+            AddressSpace next = new AddressSpace(kernel, mapping, allCalls, after);
+            return next.processes().isEmpty() ? null : next;
         }
-        AddressSpace next =
-                new AddressSpace(kernel, mapping, program(furtherCalls).calls(), after);
-        return next.processes().isEmpty() ? null : next;
+        if (memory.isUnchecked()) {
+            return null;
+        }
+        return rebuiltWith(memory.setup().with(Arg.UNCHECKED, true), allCalls);
     }
 
     /**
      * Returns the model after more calls, or null if the kernel lacks a call or the specification cannot predict it.
      */
     private @Nullable Memory predictIfSupported(Program added) {
-        boolean kernelSupportsCalls = kernel.missingFeatureFor(added) == null;
-        Memory after = kernelSupportsCalls ? memory : null;
+        if (kernel.missingFeatureFor(added) != null) {
+            return null;
+        }
+        Memory after = memory;
         // A step is one call, or several calls that race.
         for (Step step : added.steps()) {
-            after = after == null ? null : step.predictVmas(after);
+            Memory next = step.predictVmas(after);
+            if (next == null) {
+                return null;
+            }
+            after = next;
         }
         return after;
     }
@@ -127,18 +124,31 @@ public final class AddressSpace {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(allCalls);
     }
 
-    /** Returns the call that a move stands for in this address space, with the error that it must return, if any. */
-    public Call place(Move move) {
-        Range folio = windows().folio(move.call().mm());
-        return place(move, folio);
+    // The program so far, and its effect.
+
+    /** The program so far. */
+    public Program program() {
+        return new Program(memory.setup(), calls);
     }
 
-    /** Returns the call that a move stands for if the folio is taken to be the given range. */
-    Call place(Move move, Range folio) {
-        return new MovePlacer(mapping, memory, calls).place(move, folio);
+    /** The calls so far, followed by {@code furtherCalls}. */
+    public Program program(List<Call> furtherCalls) {
+        return program().followedBy(furtherCalls);
     }
 
-    /** Returns a view that finds the address ranges ("windows") in which the folio's pages are now. */
+    boolean hasCalled(CallType type) {
+        return calls.stream().anyMatch(call -> call.type() == type);
+    }
+
+    Call lastCall() {
+        return calls.get(calls.size() - 1);
+    }
+
+    public Memory memory() {
+        return memory;
+    }
+
+    /** Returns a view that finds the address ranges in which the folio's pages are now. */
     FolioWindows windows() {
         return new FolioWindows(mapping, memory, calls);
     }
@@ -146,18 +156,6 @@ public final class AddressSpace {
     /** Returns the numbers of the live processes, in ascending order. */
     List<Integer> processes() {
         return windows().processes();
-    }
-
-    /**
-     * Returns copies of a call that together act on all mapped pages: one copy for each contiguous mapped range of each
-     * process. A copy is left out if the specification cannot predict it.
-     */
-    public List<Call> onEachVma(Call call) {
-        return AnyCalls.onAllPages(memory, call);
-    }
-
-    public Memory memory() {
-        return memory;
     }
 
     /**
@@ -179,14 +177,30 @@ public final class AddressSpace {
         return Digest.of(List.of(vmas, pageHashes, unobservableCalls).toString());
     }
 
-    /** Returns the calls so far, followed by calls that report the states of the pages. */
-    public Program programWithPageReport() {
-        return program(observation(/* withCounters= */ false));
+    // Calls that a test may add. These methods only return the calls; they do not change the program.
+
+    /** Returns the call that a move stands for in this address space, with the error that it must return, if any. */
+    public Call place(Move move) {
+        Range folio = windows().folio(move.call().mm());
+        return place(move, folio);
     }
 
-    /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
-    public Program comparisonProgram() {
-        return program(observation(/* withCounters= */ true)).followedBy(readBack());
+    /** Returns the call that a move stands for if the folio is taken to be the given range. */
+    Call place(Move move, Range folio) {
+        return new MovePlacer(mapping, memory, calls).place(move, folio);
+    }
+
+    /**
+     * Returns copies of a call that together act on all mapped pages: one copy for each contiguous mapped range of each
+     * process. A copy is left out if the specification cannot predict it.
+     */
+    public List<Call> onEachVma(Call call) {
+        return AnyCalls.onAllPages(memory, call);
+    }
+
+    /** Returns a call with the process and the pages of a range. */
+    public static Call on(Call call, Range range) {
+        return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
     /** Returns the calls that report the states of the pages, and if asked also the VMAs and the system's counters. */
@@ -216,16 +230,15 @@ public final class AddressSpace {
         return new HelperCalls(this, kernel);
     }
 
-    boolean hasCalled(CallType type) {
-        return calls.stream().anyMatch(call -> call.type() == type);
+    // Complete test programs.
+
+    /** Returns the calls so far, followed by calls that report the states of the pages. */
+    public Program programWithPageReport() {
+        return program(observation(/* withCounters= */ false));
     }
 
-    Call lastCall() {
-        return calls.get(calls.size() - 1);
-    }
-
-    /** Returns a call with the process and the pages of a range. */
-    public static Call on(Call call, Range range) {
-        return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
+    /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
+    public Program comparisonProgram() {
+        return program(observation(/* withCounters= */ true)).followedBy(readBack());
     }
 }

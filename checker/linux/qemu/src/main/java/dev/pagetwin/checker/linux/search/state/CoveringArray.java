@@ -2,15 +2,11 @@ package dev.pagetwin.checker.linux.search.state;
 
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.IntPredicate;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,38 +26,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Mark the combinations of the new state as covered, and repeat.
  * </ol>
  *
- * <p>Two kinds of state are <em>weak</em> tests, and are avoided where possible. In an <em>unchecked</em> state, the
- * specification does not judge what the program reads. In a <em>halved</em> state, one of the values applies to only
- * half of the pages.
+ * <p>Some values make a state a poor test of its other values; see {@link Weakness}. They are avoided where possible.
  */
 final class CoveringArray {
-    /** The values that make a state halved, or that choose the half. */
-    private static final Set<Value> HALVING_VALUES = Dimension.VALUES.stream()
-            .filter(value -> {
-                StartState state = StartState.DEFAULT.with(List.of(value));
-                return state.halvedValue() != null || state.usesLowerHalf();
-            })
-            .collect(Collectors.toSet());
-
-    /**
-     * Completes a list of values to a valid state, with defaults where possible. Returns null if that is impossible.
-     */
-    private final Function<List<Value>, @Nullable StartState> completeState;
-
-    /** The combinations that no state covers yet, numbered by {@link ValueCombinations}. */
-    private final BitSet uncovered = new BitSet();
-
+    private final ValidStartStates validStates;
     private final Dice dice;
+    private final UncoveredCombinations uncovered = new UncoveredCombinations();
 
-    /**
-     * Prepares to build one array.
-     *
-     * @param completeState completes a list of values to a valid state, with defaults where possible. Returns null if
-     *     that is impossible
-     */
-    CoveringArray(Function<List<Value>, @Nullable StartState> completeState, Dice dice) {
+    CoveringArray(ValidStartStates validStates, Dice dice) {
+        this.validStates = validStates;
         this.dice = dice;
-        this.completeState = completeState;
     }
 
     /**
@@ -69,112 +43,94 @@ final class CoveringArray {
      * state has are skipped.
      */
     List<StartState> build() {
-        // At first, every combination is uncovered.
-        Dimension.VALUES.forEach(value -> ValueCombinations.forEachWith(value, Dimension.VALUES, uncovered::set));
         List<StartState> states = new ArrayList<>();
-        for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
+        for (int combination : dice.shuffled(uncovered.toList())) {
             // An earlier state may have covered this combination by now.
-            if (!uncovered.get(combination)) {
+            if (!uncovered.contains(combination)) {
                 continue;
             }
-            StartState state = growState(new ArrayList<>(ValueCombinations.decode(combination)));
+            StartState state = growState(ValueCombinations.decode(combination));
             if (state != null) {
                 states.add(state);
             }
             // The combination is done, even if no valid state has it.
-            uncovered.clear(combination);
+            uncovered.remove(combination);
         }
-        Set<StartState> ordered = new LinkedHashSet<>();
-        StartState nearestToDefault = completeState.apply(List.of());
-        if (nearestToDefault != null) {
-            ordered.add(nearestToDefault);
-        }
-
-        // Halved states go to the end of the list, which a search seldom has time to reach. Little is lost by that,
-        // because the search also finds halved states by varying other states.
-        List<StartState> shuffled = dice.shuffled(states);
-        shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
-        ordered.addAll(shuffled);
-        return List.copyOf(ordered);
+        return inTestingOrder(states);
     }
 
     /**
-     * Adds a value of each missing dimension to {@code chosen}, and marks the combinations that this covers. Returns
-     * the resulting state, or null if no valid state has the initial values.
+     * Adds a value of each missing dimension to a combination, and marks the combinations that this covers. Returns the
+     * resulting state, or null if no valid state has the combination.
      */
-    private @Nullable StartState growState(List<Value> chosen) {
-        StartState nearestToDefault = completeState.apply(chosen);
-        if (nearestToDefault == null) {
+    private @Nullable StartState growState(List<Value> combination) {
+        List<Value> chosen = new ArrayList<>(combination);
+        StartState simplest = simplestStateWith(chosen);
+        if (simplest == null) {
             return null;
         }
-        boolean unchecked = nearestToDefault.values().stream().anyMatch(Value::makesReadsUnchecked);
-        boolean halved = nearestToDefault.halvedValue() != null;
-        IntPredicate isNewlyCovered =
-                combination -> uncovered.get(combination) && countsAsTestOf(combination, unchecked, halved);
+        Weakness weakness = Weakness.of(simplest);
         for (Dimension dimension : dice.shuffled(Dimension.ALL)) {
-            if (Collections.disjoint(chosen, dimension.values())) {
-                addBestValue(dimension, chosen, isNewlyCovered);
+            boolean hasNoValueYet = Collections.disjoint(chosen, dimension.values());
+            if (hasNoValueYet) {
+                addFirstValid(rankValues(dimension, chosen, weakness), chosen);
             }
         }
-        for (Value value : chosen) {
-            ValueCombinations.forEachWith(value, chosen, combination -> {
-                if (isNewlyCovered.test(combination)) {
-                    uncovered.clear(combination);
-                }
-            });
-        }
-        return completeState.apply(chosen);
+        uncovered.removeCoveredBy(chosen, weakness);
+        return simplestStateWith(chosen);
     }
 
     /**
-     * Whether a state that has a combination counts as a test of it. An ordinary state always counts. A weak state
-     * counts only if the combination itself includes a value that causes the weakness.
+     * Returns the values of a dimension, the best first. The best value covers the most new combinations together with
+     * the {@code chosen} values. Values that would weaken the state come last. Among equally good values the default is
+     * usually first, because one unusual value can hide a bug that another would show.
      */
-    private static boolean countsAsTestOf(int combination, boolean stateIsUnchecked, boolean stateIsHalved) {
-        if (stateIsUnchecked && ValueCombinations.decode(combination).stream().noneMatch(Value::makesReadsUnchecked)) {
-            return false;
-        }
-        if (stateIsHalved) {
-            return ValueCombinations.decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer);
-        }
-        return true;
-    }
-
-    /**
-     * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. A value that makes
-     * the state weak is taken only if no other value is valid. Among equally good values the default is usually taken,
-     * because one unusual value can hide a bug that another would show.
-     */
-    private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
+    private List<Value> rankValues(Dimension dimension, List<Value> chosen, Weakness weakness) {
         // The default is the first value, so it wins a tie unless the values are shuffled. A "rare" dimension has slow
         // or weak values. It is never shuffled, so it keeps its default unless another value covers more.
         boolean breaksTiesAtRandom = !dimension.rare() && dice.oneIn(3);
         List<Value> candidates =
                 breaksTiesAtRandom ? dice.shuffled(dimension.values()) : new ArrayList<>(dimension.values());
-        // For each candidate, by its id: how many new combinations it would cover.
-        int[] gains = new int[Dimension.VALUES.size()];
+        int[] gainById = new int[Dimension.VALUES.size()];
         for (Value value : candidates) {
-            ValueCombinations.forEachWith(value, chosen, combination -> {
-                if (isNewlyCovered.test(combination)) {
-                    gains[value.id()]++;
-                }
-            });
+            gainById[value.id()] = uncovered.countCoveredByAdding(value, chosen, weakness);
         }
-        // The order is: ordinary values, halving values, unchecked values. In each group the greatest gain comes first.
+        // False sorts before true.
         candidates.sort(Comparator.comparing(Value::makesReadsUnchecked)
-                .thenComparing(CoveringArray::makesHalvesDiffer)
-                .thenComparingInt(value -> -gains[value.id()]));
-        // Take the first candidate with which a valid state exists.
+                .thenComparing(Weakness::isHalving)
+                .thenComparingInt(value -> -gainById[value.id()]));
+        return candidates;
+    }
+
+    /** Adds to {@code chosen} the first candidate with which a valid state exists. */
+    private void addFirstValid(List<Value> candidates, List<Value> chosen) {
         for (Value value : candidates) {
             chosen.add(value);
-            if (completeState.apply(chosen) != null) {
+            if (simplestStateWith(chosen) != null) {
                 return;
             }
             chosen.remove(value);
         }
     }
 
-    private static boolean makesHalvesDiffer(Value value) {
-        return HALVING_VALUES.contains(value);
+    /** Shuffles the states, and puts the simplest valid state before them. */
+    private List<StartState> inTestingOrder(List<StartState> states) {
+        Set<StartState> ordered = new LinkedHashSet<>();
+        StartState simplest = simplestStateWith(List.of());
+        if (simplest != null) {
+            ordered.add(simplest);
+        }
+
+        // States whose two halves differ go to the end of the list, which a search seldom has time to reach. Little is
+        // lost by that, because the search also finds such states by varying other states.
+        List<StartState> shuffled = dice.shuffled(states);
+        shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
+        ordered.addAll(shuffled);
+        return List.copyOf(ordered);
+    }
+
+    /** Completes some values to a valid state, with defaults where possible. Returns null if that is impossible. */
+    private @Nullable StartState simplestStateWith(List<Value> values) {
+        return validStates.nearestWith(StartState.DEFAULT, values);
     }
 }

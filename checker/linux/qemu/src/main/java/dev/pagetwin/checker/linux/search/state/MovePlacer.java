@@ -36,36 +36,67 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
      * Returns the call for a move, with the error that it must return, if any. {@code folio} is where the folio is now.
      */
     Call place(Move move, Range folio) {
-        // With the part GIVEN, the call's own arguments name its pages already.
-        boolean hasOwnAddresses = move.part() == Part.GIVEN;
-        boolean remapsFolio = move.type() == CallType.MMAP && !hasOwnAddresses;
-        Call call = remapsFolio ? applyToFirstMmap(move.call()) : move.call();
-        if (hasOwnAddresses || !memory.isAlive(call.mm())) {
+        if (move.part() == Part.GIVEN) {
+            // The call's own arguments name its pages already.
+            return move.call();
+        }
+        Call call = move.type() == CallType.MMAP ? firstMmapWithToggledArgs(move.call()) : move.call();
+        if (!memory.isAlive(call.mm())) {
             return call;
         }
+        Call placed = withRemainingArgs(withAddresses(call, move, folio), move);
+        // In an unchecked program the specification does not predict results, so no error is expected either.
+        return memory.isUnchecked() ? placed : Errors.withDocumentedError(memory, placed);
+    }
 
+    /**
+     * Returns the mmap that first mapped the folio, with some arguments changed. Each argument of {@code toggles} is
+     * set, or is reset to its default (0) if the first mmap has that value already. So the move {@code mmap mte=yes}
+     * maps an untagged folio again with tags, and a tagged folio without tags.
+     */
+    private Call firstMmapWithToggledArgs(Call toggles) {
+        Call mmap = mapping.mmap();
+        for (Arg arg : CallType.MMAP.args()) {
+            if (toggles.has(arg)) {
+                mmap = mmap.with(arg, mmap.get(arg) == toggles.get(arg) ? 0 : toggles.get(arg));
+            }
+        }
+        return mmap;
+    }
+
+    /** Fills in the call's pages, its file offset and its destination. A call ignores those that it does not take. */
+    private Call withAddresses(Call call, Move move, Range folio) {
         Range range = pagesOf(move, folio);
         int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
         int to = destination(move, range, folio);
         boolean isAnonymousMmap = call.type() == CallType.MMAP && !Mapping.mapsFile(call);
-        int swapDevice =
-                call.has(Arg.SWAP) ? call.get(Arg.SWAP) : memory.setup().get(Arg.SWAP);
-        // Migrations alternate between the two NUMA nodes, so that each one moves the pages.
-        long migrations = earlierCalls.stream()
-                .filter(earlier -> earlier.type() == CallType.MIGRATE)
-                .count();
-        int node = migrations % 2 == 0 ? 1 : 0;
-        int pagesToGrow = move.to() == Move.Destination.WITHIN ? 1 : 0;
-        // A call ignores the arguments that its type does not take.
-        Call placed = AddressSpace.on(call, range)
+        return AddressSpace.on(call, range)
                 .with(Arg.OFF, isAnonymousMmap ? 0 : offset)
-                .with(Arg.TO, to)
-                .with(Arg.GROW, pagesToGrow)
-                .with(Arg.NODE, node)
-                .with(Arg.CHILD, freeProcessNumber())
-                .with(Arg.SWAP, swapDevice);
-        // In an unchecked program the specification does not predict results, so no error is expected either.
-        return memory.isUnchecked() ? placed : Errors.withDocumentedError(memory, placed);
+                .with(Arg.TO, to);
+    }
+
+    /** Returns the pages that a move acts on. */
+    private Range pagesOf(Move move, Range folio) {
+        int size = folio.len();
+        Range range = switch (move.part()) {
+            case WHOLE, GIVEN -> folio;
+            case HEAD -> folio.page(0);
+            case MIDDLE -> folio.page(size / 2);
+            case TAIL -> folio.page(size - 1);
+            case INNER -> move.type().takes(Arg.LEN) ? middleHalf(folio) : folio.page(size / 2);
+            // The pages right after the first window. They start earlier if they would exceed the program's addresses.
+            case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
+        };
+        boolean isAccessToVeryLargeFolio = move.type().isMemoryAccess() && size > FolioWindows.MAX_ACCESSED_PAGES;
+        if (isAccessToVeryLargeFolio) {
+            return new Range(range.mm(), range.va(), Math.min(range.len(), SHORTENED_ACCESS_PAGES));
+        }
+        return range;
+    }
+
+    /** Returns the folio without its first and last quarter. */
+    private static Range middleHalf(Range folio) {
+        return new Range(folio.mm(), folio.va() + folio.len() / 4, (folio.len() + 1) / 2);
     }
 
     /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
@@ -82,8 +113,8 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     private int destination(Move move, Range range, Range folio) {
         int indexInFolio = range.va() - folio.va();
         return switch (move.to()) {
-            case BESIDE -> windowStart(ADJACENT_WINDOW, folio) + indexInFolio;
-            case FAR -> windowStart(MISALIGNED_WINDOW, folio) + indexInFolio;
+            case BESIDE -> destinationWindowStart(ADJACENT_WINDOW, folio) + indexInFolio;
+            case FAR -> destinationWindowStart(MISALIGNED_WINDOW, folio) + indexInFolio;
             case WITHIN -> {
                 // mremap grows the VMA in place. Other calls move a page to the other end of the folio.
                 if (move.type() == CallType.MREMAP) {
@@ -95,50 +126,31 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     }
 
     /**
-     * Returns the mmap that a move stands for. That is the mmap that first mapped the folio, with the move's arguments
-     * toggled: an argument is set if the first mmap lacks that value, and otherwise reset to 0, its default. For
-     * example, {@code mmap mte=yes} maps an untagged folio again with tags, and a tagged folio without tags.
+     * Returns the first page of the window to which the folio goes. Normally that is the window with this index, or the
+     * last window if there are fewer. If the folio is there already, it goes back to the first window, at page 0.
      */
-    private Call applyToFirstMmap(Call changes) {
-        Call mmap = mapping.mmap();
-        for (Arg arg : CallType.MMAP.args()) {
-            if (changes.has(arg)) {
-                mmap = mmap.with(arg, mmap.get(arg) == changes.get(arg) ? 0 : changes.get(arg));
-            }
-        }
-        return mmap;
-    }
-
-    /** Returns the pages that a move acts on. */
-    private Range pagesOf(Move move, Range folio) {
-        int size = folio.len();
-        Range range = switch (move.part()) {
-            case WHOLE, GIVEN -> folio;
-            case HEAD -> folio.page(0);
-            case MIDDLE -> folio.page(size / 2);
-            case TAIL -> folio.page(size - 1);
-            case INNER -> move.type().takes(Arg.LEN) ? middleHalf(folio) : folio.page(size / 2);
-            // The pages right after the first window. They start earlier if they would exceed the program's addresses.
-            case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
-        };
-        if (move.type().isMemoryAccess() && size > FolioWindows.MAX_ACCESSED_PAGES) {
-            return new Range(range.mm(), range.va(), Math.min(range.len(), SHORTENED_ACCESS_PAGES));
-        }
-        return range;
-    }
-
-    /** Returns the folio without its first and last quarter. */
-    private static Range middleHalf(Range folio) {
-        return new Range(folio.mm(), folio.va() + folio.len() / 4, (folio.len() + 1) / 2);
-    }
-
-    /**
-     * Returns the first page of the window with this index. If there is no such window, the last one is used. If the
-     * folio is in that window already, returns page 0, so that the folio goes back to the first window.
-     */
-    private int windowStart(int index, Range folio) {
+    private int destinationWindowStart(int index, Range folio) {
         int va = mapping.windows().get(Math.min(index, mapping.windows().size() - 1));
         return va == folio.va() ? 0 : va;
+    }
+
+    /** Fills in the arguments that only a few calls take: those of mremap, migration, fork and swap devices. */
+    private Call withRemainingArgs(Call call, Move move) {
+        int pagesToGrow = move.to() == Move.Destination.WITHIN ? 1 : 0;
+        int swapDevice =
+                call.has(Arg.SWAP) ? call.get(Arg.SWAP) : memory.setup().get(Arg.SWAP);
+        return call.with(Arg.GROW, pagesToGrow)
+                .with(Arg.NODE, nextMigrationNode())
+                .with(Arg.CHILD, freeProcessNumber())
+                .with(Arg.SWAP, swapDevice);
+    }
+
+    /** Migrations alternate between the two NUMA nodes, so that each one moves the pages. */
+    private int nextMigrationNode() {
+        long migrations = earlierCalls.stream()
+                .filter(earlier -> earlier.type() == CallType.MIGRATE)
+                .count();
+        return migrations % 2 == 0 ? 1 : 0;
     }
 
     /**

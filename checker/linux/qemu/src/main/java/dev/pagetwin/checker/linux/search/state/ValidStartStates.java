@@ -121,6 +121,6 @@ public final class ValidStartStates {
      * that describe the page; see {@link CoveringArray}. The state that is closest to the default comes first.
      */
     public List<StartState> covering(Dice dice) {
-        return new CoveringArray(values -> nearestWith(StartState.DEFAULT, values), dice).build();
+        return new CoveringArray(this, dice).build();
     }
 }

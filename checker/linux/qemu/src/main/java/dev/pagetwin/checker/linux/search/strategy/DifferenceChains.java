@@ -7,9 +7,7 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.TryCounts;
 import dev.pagetwin.checker.linux.search.state.AvailableMoves;
-import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
-import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.tester.TransitionChecks;
 import dev.pagetwin.checker.linux.search.tester.TransitionJob;
@@ -25,19 +23,12 @@ import java.util.Set;
 /**
  * A test generator that finds out whether a difference between the patched and the unpatched kernel does harm.
  *
- * <p>A <em>move</em> is a call on the folio under test. A <em>state</em> is a start state, such as "a swapped-out
- * shared folio", followed by some moves. A start state is a list of values, such as {@code backing=shared}. A
- * <em>difference</em> is the list of page properties, such as saved tags, that only one kernel has in a state.
+ * <p>Suppose that after a fork, only the unpatched kernel has saved tags for a page. {@link DifferingStates} then
+ * queues that state of memory. This class gives the most promising queued state a <em>turn</em>: it tries several
+ * {@link Move}s there, which are calls on the folio under test. After each move, the pages are swapped out and read
+ * back. If the kernels still differ after a move, the new state is queued too, so a chain of moves grows.
  *
- * <p>{@link DifferingStates} queues the states in which the kernels differ. This class plans two kinds of test:
- *
- * <ul>
- *   <li>A <em>turn</em> takes the most promising of those states, and tries several moves there. After each move, the
- *       pages are swapped out and read back. If the kernels still differ after a move, the new state is queued too, so
- *       a chain of moves grows.
- *   <li>A <em>variation</em> repeats the moves that caused a difference, from another start state. A wrong bit may be
- *       harmless in a memfd, but lose data on a disk.
- * </ul>
+ * <p>Between turns, {@link DifferenceVariations} repeats the fork on other kinds of memory.
  */
 final class DifferenceChains extends TransitionSource {
     /**
@@ -52,15 +43,8 @@ final class DifferenceChains extends TransitionSource {
     private static final int MOVES_PER_VARIATION = 4;
 
     private final DifferingStates differingStates;
+    private final DifferenceVariations variations;
     private final TryCounts<Move> triedMoves = new TryCounts<>();
-
-    /**
-     * How often each <em>cause</em> has been varied. A cause is a state whose last move first made the kernels differ.
-     */
-    private final TryCounts<DifferingState> variedCauses = new TryCounts<>();
-
-    /** For each difference, how often its variations have tried each value of a start state. */
-    private final Map<List<String>, TryCounts<Dimension.Value>> triedValues = new HashMap<>();
 
     /** For each differing state, the moves of its earlier turns. */
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
@@ -71,6 +55,7 @@ final class DifferenceChains extends TransitionSource {
     DifferenceChains(TransitionPlanner planner) {
         super(planner);
         this.differingStates = planner.corpus().differingStates();
+        this.variations = new DifferenceVariations(planner.corpus(), planner.dice());
     }
 
     @Override
@@ -79,9 +64,9 @@ final class DifferenceChains extends TransitionSource {
         int movesPerBatch = MOVES_PER_VARIATION * STATES_PER_JOB;
         if (movesSinceVariations >= movesPerBatch) {
             movesSinceVariations -= movesPerBatch;
-            List<TransitionPlan> variations = planVariations();
-            if (!variations.isEmpty()) {
-                return variations;
+            List<TransitionPlan> batch = variations.plan(STATES_PER_JOB);
+            if (!batch.isEmpty()) {
+                return batch;
             }
         }
         DifferingStates.Turn turn = differingStates.nextTurn(this::chooseMoves);
@@ -90,44 +75,6 @@ final class DifferenceChains extends TransitionSource {
         }
         movesSinceVariations += turn.moves().size();
         return List.of(new TransitionPlan(turn.state(), turn.moves(), TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
-    }
-
-    /**
-     * Plans a batch of variations for the cause that has been varied least. The first variation resets about half of
-     * the start state's values to their defaults. Each further variation changes one value, such as the backing.
-     */
-    private List<TransitionPlan> planVariations() {
-        List<TransitionPlan> plans = new ArrayList<>();
-        // The loop runs once, or not at all if there is no cause yet.
-        for (DifferingState cause : variedCauses.takeLeastTried(differingStates.causes(), /* count= */ 1)) {
-            State state = cause.state();
-            List<Dimension.Value> otherValues = dice.shuffled(Dimension.VALUES);
-            otherValues.removeAll(state.start().values());
-            TryCounts<Dimension.Value> tries =
-                    triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
-            // Each element lists the values that one variation changes.
-            List<List<Dimension.Value>> changes = new ArrayList<>(List.of(drawDefaultValues()));
-            tries.takeLeastTried(otherValues, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
-            List<Move> earlierMoves =
-                    state.moveCount() == 0 ? List.of() : state.beforeLastMove().moves();
-            for (List<Dimension.Value> values : changes) {
-                StartState start = corpus.validStartStates().nearestWith(state.start(), values);
-                if (start != null) {
-                    plans.add(new TransitionPlan(
-                            new State(start, earlierMoves),
-                            List.of(state.lastMove()),
-                            TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
-                }
-            }
-        }
-        return plans;
-    }
-
-    /** Returns a random half of the default start state's values. */
-    private List<Dimension.Value> drawDefaultValues() {
-        return StartState.DEFAULT.values().stream()
-                .filter(value -> dice.oneIn(2))
-                .toList();
     }
 
     /** Chooses the moves of a state's next turn, and remembers them. */
@@ -139,8 +86,8 @@ final class DifferenceChains extends TransitionSource {
     }
 
     /**
-     * Chooses moves that are not yet {@code planned}. The first turn of a new difference gets all moves that change or
-     * use pages. Any other turn draws from the first of these lists that has a move left:
+     * Chooses moves that are not yet {@code planned}. If no earlier state had the same difference, the first turn gets
+     * all moves that change or use pages. Any other turn draws from the first of these lists that has a move left:
      *
      * <ol>
      *   <li>the moves that have turned this difference into another one before, and so evidently depend on it;
@@ -170,9 +117,7 @@ final class DifferenceChains extends TransitionSource {
     /** Returns the moves that change or use the state of pages. The last move of {@code state} is included too. */
     private static List<Move> movesChangingOrUsingPages(AvailableMoves available, State state) {
         List<Move> moves = new ArrayList<>(available.stateChanging());
-        record CallByProcess(CallType type, int mm) {}
-
-        // For each process, add only the first move of each type. That is the call with default arguments.
+        // Of the calls that use pages, add only the first form for each process. That form has default arguments.
         Set<CallByProcess> seen = new HashSet<>();
         for (Move move : available.all()) {
             boolean isFirstOfType =
@@ -185,6 +130,9 @@ final class DifferenceChains extends TransitionSource {
         return moves.stream().distinct().toList();
     }
 
+    private record CallByProcess(CallType type, int mm) {}
+
+    /** Ends the turns of a finished job, which puts their states back into the queue. */
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);

@@ -26,23 +26,23 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Creates the jobs that test the error paths of system calls. Each job is a <em>sweep</em> ({@link FailureSweep}): it
- * repeats one call with each of its allocations failing in turn, or with SIGKILL at random moments.
+ * Creates the jobs that test the error paths of system calls. Each job, a {@link FailureSweep}, repeats one call with
+ * each of its allocations failing in turn, or with SIGKILL at random moments.
  *
- * <p>The calls to sweep come from three places, in this order of preference:
+ * <p>The calls come from three places, in this order of preference:
  *
  * <ol>
- *   <li>Calls whose last sweep was <em>capped</em>: it reached its limit before all allocations had failed.
- *   <li>The <em>seeds</em>: calls that are known to enter a function that the patch changes, if a failure is injected.
+ *   <li>Calls whose last job reached its limit before all allocations had failed. A further job continues from there.
+ *   <li>Calls that are known to enter a function that the patch changes, if a failure is injected.
  *   <li>The {@link Corpus}, which holds the search's earlier tests. Such a test is a {@link Transition}: one call (a
- *       {@link Move}) in one state of memory. Each gets one sweep for each kind of {@link Injection}.
+ *       {@link Move}) in one state of memory. Each gets one job for each kind of {@link Injection}.
  * </ol>
  */
 public final class FaultInjection implements Source {
-    /** A capped sweep is not continued once its call has had this many failures in total. */
+    /** A job is not continued once its call has had this many failures in total. */
     private static final int MAX_FAILURES_IF_CONTINUED = 160;
 
-    /** The kinds of injected failure. The first sweep of a transition has the first kind, and so on. */
+    /** The kinds of injected failure. The first job of a transition has the first kind, and so on. */
     enum Injection {
         /** Allocations and swap I/O fail. */
         ALLOCATION_OR_IO,
@@ -57,51 +57,51 @@ public final class FaultInjection implements Source {
 
     private final Corpus corpus;
     private final Dice dice;
-    /**
-     * The seeds that have had no sweep. Each is stored as a state, and the last call that builds it is the one to
-     * sweep.
-     */
-    private final Deque<State> seeds;
+
+    /** A call, and the state of memory in which it is made. */
+    private record CallInState(State from, Move move) {}
+
+    /** The jobs that continue where an earlier job reached its limit. */
+    private final Deque<FailureSweep> continuations = new ArrayDeque<>();
+    /** The calls that are known to enter a changed function, and have had no job yet. */
+    private final Deque<CallInState> knownCalls;
     /** The calls of the corpus into which a failure can be injected. */
     private final CorpusQueue corpusCalls;
 
-    /** For each type of call, only sweeps in one state of memory are continued. This map holds that state. */
+    /** For each type of call, only the jobs in one state of memory are continued. This map holds that state. */
     private final Map<CallType, State> continuedStateByCallType = new EnumMap<>(CallType.class);
 
-    /** The jobs that continue capped sweeps. They run first. */
-    private final Deque<FailureSweep> continuations = new ArrayDeque<>();
-
-    private long finishedSweeps;
+    // Counts for the report.
+    private long finishedJobs;
     private long injectedFailures;
-    /** The number of capped sweeps that are not continued. */
-    private long cappedSweeps;
+    private long jobsNotContinued;
 
     /**
      * Creates the source.
      *
-     * @param seeds states whose last call is known to enter a changed function. A seed is used only if that call has an
-     *     injected failure. The sweep does not begin at that failure, but at the call's first allocation.
+     * @param knownStates states whose last call is known to enter a changed function. Only the calls that have an
+     *     injected failure are used. A job does not begin at that failure, but at the call's first allocation.
      */
-    public FaultInjection(Corpus corpus, List<State> seeds, Dice dice) {
+    public FaultInjection(Corpus corpus, List<State> knownStates, Dice dice) {
         this.corpus = corpus;
         this.dice = dice;
-        this.seeds = seeds.stream()
-                .filter(seed -> seed.lastMove().hasInjectedFailure())
-                .map(FaultInjection::withoutChosenFailure)
+        this.knownCalls = knownStates.stream()
+                .filter(state -> state.lastMove().hasInjectedFailure())
+                .map(state -> new CallInState(state.beforeLastMove(), withoutChosenFailure(state.lastMove())))
                 .distinct()
                 .collect(Collectors.toCollection(ArrayDeque::new));
         this.corpusCalls =
                 new CorpusQueue(corpus, /* maxTurns= */ Injection.values().length, FaultInjection::allowsInjection);
     }
 
-    /** Returns a seed whose last move no longer says which allocation fails, or when the process is killed. */
-    private static State withoutChosenFailure(State seed) {
-        return seed.beforeLastMove().then(seed.lastMove().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0));
+    /** Returns a move that no longer says which allocation fails, or when the process is killed. */
+    private static Move withoutChosenFailure(Move move) {
+        return move.with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0);
     }
 
     /**
-     * Whether a transition has a call that can be swept. A call is ruled out if it already has an injected failure, if
-     * it is expected to return an error, or if its type is marked {@code NO_INJECTION}.
+     * Whether a failure can be injected into a transition's call. A call is ruled out if it already has an injected
+     * failure, if it is expected to return an error, or if its type is marked {@code NO_INJECTION}.
      */
     private static boolean allowsInjection(Transition transition) {
         return transition.hasCallWithoutInjectedFailure()
@@ -114,35 +114,45 @@ public final class FaultInjection implements Source {
         if (!continuations.isEmpty()) {
             return continuations.remove();
         }
-        // While seeds are left, they get two jobs in three.
-        boolean triesCorpus = seeds.isEmpty() || dice.oneIn(3);
-        CorpusQueue.Turn next = triesCorpus ? corpusCalls.nextTurn() : null;
-        if (next == null) {
-            State seed = seeds.poll();
-            return seed == null ? null : sweep(seed.beforeLastMove(), seed.lastMove());
+        // While known calls are left, they get two jobs in three.
+        boolean triesCorpus = knownCalls.isEmpty() || dice.oneIn(3);
+        Job fromCorpus = triesCorpus ? nextFromCorpus() : null;
+        if (fromCorpus != null) {
+            return fromCorpus;
         }
-        // A transition gets the first kind of injection in its first turn, the second in its second, and so on.
-        Injection injection = Injection.values()[next.earlierTurns()];
-        return sweepOfKind(next.transition(), injection);
+        CallInState known = knownCalls.poll();
+        return known == null ? null : newJob(known.from(), known.move());
     }
 
-    private Job sweepOfKind(Transition transition, Injection injection) {
-        State from = transition.from();
-        Move move = transition.move();
-        // I/O fails only in a start state (the initial condition of the folio) with io=fallible. Look for such a start
-        // state that has the same folio size, and differs as little as possible otherwise.
-        List<Dimension.Value> wanted =
-                List.of(Dimension.value("io=fallible"), from.start().get("folio"));
-        StartState fallible = corpus.validStartStates().nearestWith(from.start(), wanted);
+    private @Nullable Job nextFromCorpus() {
+        // The queue hands out each transition once for each kind of injection.
+        CorpusQueue.Turn next = corpusCalls.nextTurn();
+        if (next == null) {
+            return null;
+        }
+        Injection injection = Injection.values()[next.earlierTurns()];
+        State from = next.transition().from();
+        Move move = next.transition().move();
         return switch (injection) {
-            case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
+            case ALLOCATION_OR_IO -> newJob(withFallibleIo(from), move);
             // The fork leaves a process alive that can read the pages back.
-            case KILL -> sweep(from.then(Move.parse("fork")), move.with(Arg.KILL, 1));
-            case ALLOCATION -> sweep(from, move);
+            case KILL -> newJob(from.then(Move.parse("fork")), move.with(Arg.KILL, 1));
+            case ALLOCATION -> newJob(from, move);
         };
     }
 
-    private Job sweep(State from, Move move) {
+    /**
+     * Returns a state in which I/O can fail, which needs the value {@code io=fallible}. The state keeps its folio size,
+     * and changes as little as possible otherwise. If there is no such state, returns {@code state} itself.
+     */
+    private State withFallibleIo(State state) {
+        List<Dimension.Value> wanted =
+                List.of(Dimension.value("io=fallible"), state.start().get("folio"));
+        StartState fallible = corpus.validStartStates().nearestWith(state.start(), wanted);
+        return fallible == null ? state : new State(fallible, state.moves());
+    }
+
+    private Job newJob(State from, Move move) {
         // Normally the pages are swapped out and read back after each call, to check their contents. A search that only
         // builds an index (of which calls reach which functions) uses the cheapest checks.
         TransitionChecks checks =
@@ -150,38 +160,42 @@ public final class FaultInjection implements Source {
         return new FailureSweep(from, move, dice.nextSeed(), checks);
     }
 
-    /** Counts the failures that a sweep has injected. If the sweep was capped, may queue a job that continues it. */
+    /** Counts the failures that a job has injected. If the job reached its limit, may queue one that continues it. */
     @Override
     public void learn(Job job, JobResult result) {
-        FailureSweep sweep = (FailureSweep) job;
         int injectedNow = (int) result.statistics().get(Counter.INJECTED);
-        finishedSweeps++;
+        finishedJobs++;
         injectedFailures += injectedNow;
-        if (result.statistics().get(Counter.CAPPED) == 0) {
-            return;
-        }
-        int lastFailed = sweep.move().call().get(Arg.FAIL_NTH) + injectedNow;
-        if (injectedNow > 0 && lastFailed < MAX_FAILURES_IF_CONTINUED && mayContinue(sweep)) {
-            continuations.add(new FailureSweep(
-                    sweep.from(), sweep.move().with(Arg.FAIL_NTH, lastFailed), sweep.randomSeed(), sweep.checks()));
-        } else {
-            cappedSweeps++;
+        boolean reachedLimit = result.statistics().get(Counter.CAPPED) != 0;
+        if (reachedLimit) {
+            continueIfWorthwhile((FailureSweep) job, injectedNow);
         }
     }
 
-    /**
-     * Whether a capped sweep is continued. That happens only while some changed code has not run, and in only one state
-     * for each type of call.
-     */
-    private boolean mayContinue(FailureSweep sweep) {
-        Code changedCode = corpus.kernels().patch().changed();
-        int uncoveredStretches =
-                changedCode.countRunsNotCoveredBy(corpus.total().coverage());
-        if (uncoveredStretches == 0) {
-            return false;
+    /** Continues a job only while some changed code has not run, and in only one state for each type of call. */
+    private void continueIfWorthwhile(FailureSweep job, int injectedNow) {
+        // A job with fail-nth=24 starts at the 25th allocation. If it has injected 24 failures, the last was the 48th.
+        int lastFailed = job.move().call().get(Arg.FAIL_NTH) + injectedNow;
+        if (injectedNow > 0
+                && lastFailed < MAX_FAILURES_IF_CONTINUED
+                && someChangedCodeHasNotRun()
+                && claimCallType(job)) {
+            Move resumed = job.move().with(Arg.FAIL_NTH, lastFailed);
+            continuations.add(new FailureSweep(job.from(), resumed, job.randomSeed(), job.checks()));
+        } else {
+            jobsNotContinued++;
         }
-        State chosen = continuedStateByCallType.computeIfAbsent(sweep.move().type(), absent -> sweep.from());
-        return chosen.equals(sweep.from());
+    }
+
+    private boolean someChangedCodeHasNotRun() {
+        Code changedCode = corpus.kernels().patch().changed();
+        return changedCode.countRunsNotCoveredBy(corpus.total().coverage()) != 0;
+    }
+
+    /** Reserves a job's type of call for the job's state. Returns false if another state has reserved it before. */
+    private boolean claimCallType(FailureSweep job) {
+        State owner = continuedStateByCallType.computeIfAbsent(job.move().type(), absent -> job.from());
+        return owner.equals(job.from());
     }
 
     /**
@@ -190,14 +204,14 @@ public final class FaultInjection implements Source {
      */
     @Override
     public long possibleTests() {
-        long waitingCalls = corpusCalls.waitingCount() + seeds.size();
-        return injectedFailures + waitingCalls * injectedFailures / Math.max(1, finishedSweeps);
+        long waitingCalls = corpusCalls.waitingCount() + knownCalls.size();
+        return injectedFailures + waitingCalls * injectedFailures / Math.max(1, finishedJobs);
     }
 
     @Override
     public Map<String, Long> testsLeftOut() {
         return Map.of(
                 "calls with further failures to inject",
-                cappedSweeps + continuations.size() + corpusCalls.waitingCount() + seeds.size());
+                jobsNotContinued + continuations.size() + corpusCalls.waitingCount() + knownCalls.size());
     }
 }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.search.Corpus;
-import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.SearchBudget;
@@ -18,11 +17,7 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -34,8 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Transition}: one call (a {@link Move}) in one state of memory.
  *
  * <ol>
- *   <li>The transitions are grouped by type of call, kind of folio, and how near the call came to the patched code.
- *   <li>The groups take turns to supply a transition.
+ *   <li>{@link TransitionGroups} chooses a transition.
  *   <li>The transition's state begins with a {@link StartState}, which has a value for each property of the folio. One
  *       value is changed, for example to {@code sharing=forked}.
  *   <li>The {@link RacePlanner} chooses the <em>partners</em>, the calls to race against the transition's call.
@@ -44,44 +38,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
 
-    /**
-     * A call has one of three distances from the patch: it ran changed code, only entered a changed function, or did
-     * neither. At each greater distance, a group gets this many times fewer turns.
-     */
-    private static final int DISTANCE_FACTOR = 4;
-
-    /**
-     * What the transitions of a group share: the type of call, the folio's backing (such as anonymous or shared) and
-     * size, and the distance from the patch.
-     */
-    private record GroupKey(CallOnFolio call, Distance distance) {}
-
-    /** The transitions of the corpus that have one key. */
-    private static final class Group {
-        final Distance distance;
-        final List<Transition> transitions = new ArrayList<>();
-        int turns;
-
-        Group(Distance distance) {
-            this.distance = distance;
-        }
-
-        /**
-         * The group's turns, weighted by its distance from the patch. The group with the lowest load gets the next
-         * turn.
-         */
-        double load() {
-            return (turns + 1) * StrictMath.pow(DISTANCE_FACTOR, distance.ordinal());
-        }
-    }
-
     private final RacePlanner planner;
     private final Corpus corpus;
     private final Dice dice;
-    private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
+    private final TransitionGroups groups;
     private final TryCounts<Dimension.Value> triedValues = new TryCounts<>();
-    /** How many transitions of the corpus {@link #groupNewTransitions} has seen. */
-    private int transitionsSeen;
     /** For the report: an estimate of how many different timings exist for the races that have run. */
     private long possibleSchedules;
 
@@ -89,49 +50,26 @@ final class ManyStates implements Source {
         this.planner = planner;
         this.corpus = planner.corpus();
         this.dice = planner.dice();
+        this.groups = new TransitionGroups(planner.corpus(), planner.dice());
     }
 
     @Override
     public @Nullable Job next() {
-        groupNewTransitions();
-        // As the search gets nearer to the patch, groups that are further away are no longer useful.
-        Distance limit = corpus.maxUsefulDistance();
-        List<Group> usefulGroups = groups.values().stream()
-                .filter(group -> group.distance.isWithin(limit))
-                .toList();
+        List<TransitionGroups.Group> usefulGroups = groups.updateAndListUseful();
         if (usefulGroups.isEmpty()) {
             return null;
         }
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < STATES_PER_JOB; i++) {
-            Group leastLoaded = Collections.min(usefulGroups, Comparator.comparingDouble(Group::load));
-            targets.add(takeTurn(leastLoaded));
+            Transition transition = groups.draw(usefulGroups);
+            targets.add(inVariedState(transition));
         }
         int cpus = planner.mayUseTwoCpus() ? 2 : 1;
         return new Batch(targets, cpus, dice.nextSeed());
     }
 
-    /** Sorts the new transitions of the corpus that are worth racing into their groups. */
-    private void groupNewTransitions() {
-        while (transitionsSeen < corpus.novelTransitions().size()) {
-            Corpus.NovelTransition novel = corpus.novelTransitions().get(transitionsSeen++);
-            if (RacePlanner.mayRace(novel.transition())) {
-                GroupKey key = new GroupKey(CallOnFolio.of(novel.transition()), novel.distance());
-                groups.computeIfAbsent(key, absent -> new Group(novel.distance()))
-                        .transitions
-                        .add(novel.transition());
-            }
-        }
-    }
-
-    /** Gives a group a turn, and returns the state and the calls that it has chosen. */
-    private Target takeTurn(Group group) {
-        group.turns++;
-        // Take the simpler of two random transitions. In a complex state, one unusual value can hide a bug that another
-        // value would show.
-        Transition first = dice.of(group.transitions);
-        Transition second = dice.of(group.transitions);
-        Transition transition = first.complexity() <= second.complexity() ? first : second;
+    /** Returns a transition's call in a slightly changed state, with its partners. */
+    private Target inVariedState(Transition transition) {
         State state =
                 new State(changeOneDimension(transition), transition.from().moves());
         return new Target(state, transition.move(), dice.shuffled(planner.partners(this, transition, state)));
@@ -143,7 +81,7 @@ final class ManyStates implements Source {
      */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
-        CallOnFolio call = CallOnFolio.of(transition);
+        CallOnFolio original = CallOnFolio.of(transition);
         List<Dimension.Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
         // The call should still run the same part of the patch in the new state. The corpus estimates how likely that
@@ -151,8 +89,8 @@ final class ManyStates implements Source {
         candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
-            StartState varied =
-                    corpus.validStartStates().nearestWith(start, List.of(call.backing(), call.folio(), value));
+            List<Dimension.Value> wanted = List.of(original.backing(), original.folio(), value);
+            StartState varied = corpus.validStartStates().nearestWith(start, wanted);
             if (varied != null) {
                 return varied;
             }
@@ -205,9 +143,12 @@ final class ManyStates implements Source {
                 List<Call> calls =
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
                 Race race = Race.of(space, cpus, calls);
-                // The race is null if these two calls cannot run at once. runRandomSchedule() is false if the race
-                // fails.
-                if (race != null && !runner.runRandomSchedule(race)) {
+                if (race == null) {
+                    // These two calls cannot run at once.
+                    continue;
+                }
+                boolean passed = runner.runRandomSchedule(race);
+                if (!passed) {
                     return;
                 }
             }
