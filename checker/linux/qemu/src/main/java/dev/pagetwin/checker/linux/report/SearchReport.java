@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -35,8 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
  * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
  * @param starts the start states that the search was given
- * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences; 0
- *     for {@code linux check}, which searches within a budget
+ * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences;
+ *     {@link #NO_DEPTH} for {@code linux check}
  * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
  * @param areAllFailuresKnown whether each failure of the search also occurs on the base, or is on a list of known bugs
  * @param failuresOfBase the failures that only the base has shown
@@ -49,6 +48,9 @@ public record SearchReport(
         @Nullable Comparison comparison,
         boolean areAllFailuresKnown,
         List<Finding> failuresOfBase) {
+    /** The depth of {@code linux check}, which searches within a budget, and whose programs may have any length. */
+    public static final int NO_DEPTH = 0;
+
     /**
      * A behaviour change that the report shows: a difference from the base that the specification allows.
      *
@@ -64,49 +66,54 @@ public record SearchReport(
         long stateCount = transitions.stream().map(Transition::from).distinct().count();
         TransitionNotes transitionNotes = new TransitionNotes(summary, corpus, transitions);
 
-        describeStrategies(summary);
-        describeStates(summary, transitions, stateCount);
+        noteStrategies(summary);
+        noteStates(summary, transitions, stateCount);
         if (corpus.kernels().hasChangedCode()) {
             transitionNotes.describePatchTransitions();
         }
         if (isExplore()) {
-            describeLimitsOfExplore(summary);
+            noteLimitsOfExplore(summary);
         }
         transitionNotes.describePartialTests();
         transitionNotes.describeFailures(areAllFailuresKnown);
-        describeFollowUps(summary);
+        noteFollowUps(summary);
+
+        // Each start state has a value for each property, such as the folio's size. Note the values that went untested.
         if (isFinished()) {
             StartValueNotes.addUnreached(summary, starts, transitions);
         }
         StartValueNotes.addUnconfirmed(summary, transitions);
-        describeCounts(summary);
-        Comparison confirmedDifferences = comparison;
-        if (confirmedDifferences == null) {
+
+        noteCounters(summary);
+        noteIfNoRaceRanOnTwoCpus(summary);
+        if (comparison == null) {
             summary.note(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
-            transitionNotes.describeUnreportedDifferences(confirmedDifferences);
+            transitionNotes.describeUnreportedDifferences(comparison);
         }
         summary.addSearch(
-                describeSearch(transitions, stateCount, changes), corpus.total().statistics());
+                dataForJsonAndHtml(transitions, stateCount, changes),
+                corpus.total().statistics());
     }
 
-    private KernelReport.SearchDescription describeSearch(
+    private KernelReport.SearchDescription dataForJsonAndHtml(
             List<Transition> transitions, long stateCount, List<ReportedChange> changes) {
-        Comparison confirmedDifferences = comparison;
-        boolean wasCompared = confirmedDifferences != null && corpus.kernels().hasBase();
-        List<ReportedChange> changesOrNull = wasCompared ? changes : null;
+        boolean wasCompared = isFinished() && corpus.kernels().hasBase();
         // The JSON is made lazily, since the bisection has yet to find the patch that causes each change.
-        Supplier<Record> json = () -> SearchJson.of(strategyRows, transitions, stateCount, changesOrNull);
-        // The data for the HTML report's tables of states and calls. Redaction keeps transitions that may show a
-        // security bug of the base out of these tables.
-        Supplier<Record> matrix = () -> Matrix.of(
+        Supplier<Record> json =
+                () -> SearchJson.of(strategyRows, transitions, stateCount, wasCompared ? changes : null);
+        return new KernelReport.SearchDescription(testCounts(), json, () -> htmlMatrix(transitions));
+    }
+
+    /** The HTML report's tables of states and calls, without the transitions that may show a security bug. */
+    private Record htmlMatrix(List<Transition> transitions) {
+        return Matrix.of(
                 Redaction.publishableTransitions(transitions, failuresOfBase),
-                confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
-        return new KernelReport.SearchDescription(extent(), json, matrix);
+                comparison == null ? List.of() : comparison.changes());
     }
 
     /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
-    private String extent() {
+    private String testCounts() {
         return strategyRows.stream()
                 .filter(row -> row.run() > 0)
                 .map(row -> Phrases.count(row.run(), row.strategy().unit()))
@@ -114,7 +121,7 @@ public record SearchReport(
     }
 
     /** Adds the table of how many tests each strategy has run, of how many possible, and at what cost. */
-    private void describeStrategies(KernelSummary summary) {
+    private void noteStrategies(KernelSummary summary) {
         String format = "%-15s %9s %-17s%14s %9s";
         summary.note(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : strategyRows) {
@@ -134,7 +141,7 @@ public record SearchReport(
     }
 
     /** Notes how many states were tested, and how many start states were left out. */
-    private void describeStates(KernelSummary summary, List<Transition> transitions, long stateCount) {
+    private void noteStates(KernelSummary summary, List<Transition> transitions, long stateCount) {
         Set<StartState> usedStarts = transitions.stream()
                 .map(transition -> transition.from().start())
                 .collect(Collectors.toSet());
@@ -156,13 +163,13 @@ public record SearchReport(
      * Notes the two limits of {@code explore}. It tries no races. And only the last call of a sequence can be any call;
      * the earlier calls come from the smaller set of calls that build states.
      */
-    private void describeLimitsOfExplore(KernelSummary summary) {
+    private void noteLimitsOfExplore(KernelSummary summary) {
         String earlierCalls = exploreDepth > 1 ? "; before the last call, all but those that build states" : "";
         summary.note(Topic.LEFT_OUT, "races" + earlierCalls);
     }
 
     /** The search follows up a state that differs from the base with chains of further calls. Notes how many. */
-    private void describeFollowUps(KernelSummary summary) {
+    private void noteFollowUps(KernelSummary summary) {
         DifferingStates.ChainStatistics chains = corpus.differingStates().statistics();
         if (chains.chainCount() > 0) {
             summary.note(
@@ -177,27 +184,29 @@ public record SearchReport(
         return strategyRows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
-    /**
-     * Adds some counters to the complete report. Also notes if the guest supports races on two CPUs, but the budget
-     * ended before any had run.
-     */
-    private void describeCounts(KernelSummary summary) {
+    /** Adds some of the search's counters to the complete report. */
+    private void noteCounters(KernelSummary summary) {
         Statistics counts = corpus.total().statistics();
+        List<Counter> shown = List.of(
+                Counter.CHECKED_FOR_LEAKS,
+                Counter.CHECKED_FOR_REGRESSIONS,
+                Counter.CHECKED_FOR_PAGING,
+                Counter.PAGING_BROKEN_ON_BASE,
+                Counter.OVERLAPPED,
+                Counter.PREEMPTED_TWICE,
+                Counter.ON_TWO_CPUS,
+                Counter.IN_FLUSH);
+        for (Counter counter : shown) {
+            summary.detailNote(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter)));
+        }
+    }
 
-        Stream.of(
-                        Counter.CHECKED_FOR_LEAKS,
-                        Counter.CHECKED_FOR_REGRESSIONS,
-                        Counter.CHECKED_FOR_PAGING,
-                        Counter.PAGING_BROKEN_ON_BASE,
-                        Counter.OVERLAPPED,
-                        Counter.PREEMPTED_TWICE,
-                        Counter.ON_TWO_CPUS,
-                        Counter.IN_FLUSH)
-                .forEach(counter ->
-                        summary.detailNote(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter))));
-        boolean couldRaceOnTwoCpus =
+    /** Notes if the guest supports races on two CPUs, but the budget of a check ended before any had run. */
+    private void noteIfNoRaceRanOnTwoCpus(KernelSummary summary) {
+        boolean wasPossible =
                 hasRun(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
-        if (!isExplore() && isFinished() && couldRaceOnTwoCpus && counts.get(Counter.ON_TWO_CPUS) == 0) {
+        boolean hasHappened = corpus.total().statistics().get(Counter.ON_TWO_CPUS) != 0;
+        if (!isExplore() && isFinished() && wasPossible && !hasHappened) {
             summary.backgroundNote(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }
     }
@@ -208,7 +217,7 @@ public record SearchReport(
     }
 
     private boolean isExplore() {
-        return exploreDepth > 0;
+        return exploreDepth > NO_DEPTH;
     }
 
     /** Whether this is a finished {@code explore}, which has made every call up to its depth. */

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.ChangeText;
+import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.report.SearchReport.ReportedChange;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Transition;
@@ -54,10 +55,11 @@ public record ChangeResults(KernelRun run, Policy policy) {
                         name, ChangeText.headline(change), change.signature(), policy.failsOnChange);
                 TestResult test = VerdictTable.judge(evidence)
                         .withDetail(String.join("\n", ChangeText.details(change, transitions)));
-                Path file = run.failureReporter().path(example, name + Counterexamples.EXTENSION);
+                boolean withheld = Redaction.withholds(example);
+                Path file = run.failureReporter().path(name + Counterexamples.EXTENSION, withheld);
                 test = new FailurePageStates(run)
                         .withHtmlReport(test, example, run.failureReporter().cex(example, file));
-                boolean isWritten = run.failureReporter().write(example, file);
+                boolean isWritten = run.failureReporter().writeCounterexample(example, file, withheld);
                 tests.add(isWritten ? test.withCounterexample(file) : test);
                 reported.add(new ReportedChange(change, culprit, file));
             }

@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>Run a short <em>early search</em> without the index. If it finds a new failure, the caller continues that
  *       search.
- *   <li>Otherwise get the index, and prepare a new search that starts from it.
+ *   <li>Otherwise get the index, and prepare the <em>main search</em>, which starts afresh from the index.
  * </ol>
  *
  * <p>The early search runs even if the index is cached, since the report must not depend on the cache.
@@ -51,29 +51,26 @@ record CheckPlanner(
         // The states of memory in which the tests begin. Together they cover every valid pair of properties.
         List<StartState> starts = setup.validStarts().covering(earlyDice);
 
+        if (tree == null) {
+            return plan(/* index= */ null, starts, dice);
+        }
         KernelSearch.TreeInputs treeInputs = tree;
-        KernelSearch.Indexing indexing = treeInputs == null ? null : treeInputs.indexing();
+        KernelSearch.Indexing indexing = treeInputs.indexing();
         boolean canUseIndex = setup.kernels().hasBase() && setup.kernels().hasChangedCode();
-        if (treeInputs == null || indexing == null || !canUseIndex) {
+        if (indexing == null || !canUseIndex) {
             return plan(/* index= */ null, starts, dice);
         }
 
-        if (indexing.earlySearchSteps() > 0) {
+        if (hasEarlySearch()) {
             Search early = plan(/* index= */ null, starts, earlyDice);
             run.releaseVms();
             OverallProgress.beginStage(run.context(), EARLY_PROGRESS);
-            boolean foundBugOrInterrupted = driver.runEarlySearch(
-                    indexing.earlySearchSteps(), early.corpus(), early.scheduler(), early.engine());
+            boolean foundBugOrInterrupted = driver.runEarlySearch(early, indexing.earlySearchSteps());
             if (foundBugOrInterrupted) {
                 run.summary().detailNote(Topic.SEARCHED, "without the base's index");
                 return early;
             }
-            early.engine().close();
-            String earlySteps = Phrases.count(indexing.earlySearchSteps(), "step");
-            run.summary()
-                    .detailNote(
-                            Topic.SEARCHED,
-                            "with the base's index, after " + earlySteps + " without it, which are not counted");
+            discardEarlySearch(early, indexing.earlySearchSteps());
         }
 
         Index index = new IndexCache(run).loadOrBuild(treeInputs, indexing.budget(), counterexamples);
@@ -84,34 +81,37 @@ record CheckPlanner(
         return plan(index, starts, dice);
     }
 
+    private void discardEarlySearch(Search early, long steps) {
+        early.engine().close();
+        String note = "with the base's index, after " + Phrases.count(steps, "step")
+                + " without it, which are not counted";
+        run.summary().detailNote(Topic.SEARCHED, note);
+    }
+
     /** Gives each source of tests a share of the budget, and returns a search that is ready to run. */
     private Search plan(@Nullable Index index, List<StartState> starts, Dice dice) {
         Set<Strategy> strategies = run.target().search().strategies();
         Set<String> redundant = redundantCounterexamples(index, strategies);
         List<String> changedFiles = tree == null ? List.of() : tree.kernels().changedFiles();
 
-        // Without an index, guess which tests reach the patch. Each step of a counterexample from the Java model stands
-        // for a kernel function. Call the counterexample "related" if the patch changes the function of its last step.
-        boolean prefersRelated = index == null && strategies.contains(Strategy.REPLAY);
-        Set<String> relatedFunctions = tree != null && prefersRelated ? tree.changedSourceFunctions() : Set.of();
-        List<KernelInput> related = counterexamples.stream()
-                .filter(input -> input.lastStepModelsOneOf(relatedFunctions))
-                .toList();
-        List<KernelInput> unrelated = counterexamples.stream()
-                .filter(input -> !input.lastStepModelsOneOf(relatedFunctions))
-                .toList();
+        // Without an index, we can only guess which tests reach the patch.
+        boolean guesses = index == null && strategies.contains(Strategy.REPLAY);
+        List<KernelInput> replayedFirst = guesses ? counterexamplesAboutChangedFunctions() : List.of();
+        List<KernelInput> replayedLater = new ArrayList<>(counterexamples);
+        replayedLater.removeAll(replayedFirst);
+
+        List<State> firstCalls = new ArrayList<>(callsFromPreviousSearch());
+        firstCalls.addAll(callsFromIndex(index));
 
         Corpus corpus = new Corpus(setup.kernels(), /* indexing= */ false);
-        SearchPlan plan = new SearchPlan(corpus, starts, callsToMakeFirst(index), unrelated, dice);
+        SearchPlan plan = new SearchPlan(corpus, starts, runnable(firstCalls), replayedLater, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(strategies, redundant, changedFiles));
-        if (tree != null && !tree.firstTransitions().isEmpty()) {
-            // A previous search of this patch, such as the one before a search with lockdep, has found calls that reach
-            // the patch. They get half of the budget, until they have all run.
-            shares.add(plan.forGiven(callsToMakeFirst(/* index= */ null)));
+        // Each of the next two shares takes half of the budget, until all its tests have run.
+        if (!callsFromPreviousSearch().isEmpty()) {
+            shares.add(plan.forGiven(runnable(callsFromPreviousSearch())));
         }
-        if (!related.isEmpty()) {
-            // The related counterexamples get their own share, and run first.
-            shares.add(0, plan.forRelated(related));
+        if (!replayedFirst.isEmpty()) {
+            shares.add(0, plan.forRelated(replayedFirst));
         }
 
         // With --fail-fast, the early search may end soon. So it starts with one thread, since booting guests for more
@@ -119,6 +119,17 @@ record CheckPlanner(
         boolean mayEndSoon = index == null && hasEarlySearch() && run.target().failFast();
         long singleThreadedSteps = mayEndSoon ? SearchBudget.SINGLE_THREADED_STEPS : 0;
         return setup.open(plan, shares, singleThreadedSteps);
+    }
+
+    /**
+     * Each step of a counterexample from the Java model stands for a kernel function, and the bug shows at the last
+     * step. Returns the counterexamples whose last step stands for a function that the patch changes.
+     */
+    private List<KernelInput> counterexamplesAboutChangedFunctions() {
+        Set<String> changedFunctions = tree == null ? Set.of() : tree.changedSourceFunctions();
+        return counterexamples.stream()
+                .filter(input -> input.lastStepModelsOneOf(changedFunctions))
+                .toList();
     }
 
     /**
@@ -135,21 +146,23 @@ record CheckPlanner(
     }
 
     /**
-     * The calls that are known to reach the patch: first those from a previous search of this patch, and then those
-     * from the index. A call is represented by the {@link State} after it, which includes the way to get there.
+     * The calls that reached the patch in a previous search, such as the one before a search with lockdep. Here and
+     * below, a call is given as the {@link State} after it, which includes the way to get there.
      */
-    private List<State> callsToMakeFirst(@Nullable Index index) {
-        List<State> calls = new ArrayList<>();
-        if (tree != null) {
-            calls.addAll(tree.firstTransitions());
-        }
-        if (index != null) {
-            calls.addAll(index.programsEntering(setup::isChangedByPatch));
-        }
-        // Drop a call if the tested kernel cannot build the state in which its test begins, for example because the
-        // patch has broken a feature.
-        calls.removeIf(state -> !setup.validStarts().contains(state.start()));
-        return calls;
+    private List<State> callsFromPreviousSearch() {
+        return tree == null ? List.of() : tree.firstTransitions();
+    }
+
+    /** The calls that enter a changed function, according to the index. */
+    private List<State> callsFromIndex(@Nullable Index index) {
+        return index == null ? List.of() : index.programsEntering(setup::isChangedByPatch);
+    }
+
+    /** Drops the calls whose start state the tested kernel cannot build, say because the patch breaks a feature. */
+    private List<State> runnable(List<State> calls) {
+        List<State> remaining = new ArrayList<>(calls);
+        remaining.removeIf(call -> !setup.validStarts().contains(call.start()));
+        return remaining;
     }
 
     private boolean hasEarlySearch() {

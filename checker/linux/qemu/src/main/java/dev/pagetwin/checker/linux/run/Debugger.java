@@ -72,7 +72,7 @@ public final class Debugger {
      */
     TestResult withKernelLog(TestResult test, Bug bug) {
         Finding finding = bug.finding();
-        boolean mayBeSecurityBug = run.failureReporter().forBug(bug).isWithheld(finding);
+        boolean mayBeSecurityBug = run.failureReporter().isWithheld(bug);
         if (mayBeSecurityBug) {
             noteThatLogIsWithheld();
             return test;

@@ -36,7 +36,7 @@ public record FailurePageStates(KernelRun run) {
      */
     TestResult withPageStates(TestResult test, Bug bug) {
         Finding finding = bug.finding();
-        if (bug.isKnown() || run.failureReporter().forBug(bug).isWithheld(finding)) {
+        if (bug.isKnown() || run.failureReporter().isWithheld(bug)) {
             return test;
         }
         Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));

@@ -24,40 +24,54 @@ import java.util.Locale;
  * <p>A failure that may reveal a security bug of a released kernel is <em>withheld</em>: the report shows only its
  * title, and its file goes to a directory that only the user can read. The <em>base</em>, which is the kernel without
  * the patch under test, counts as released.
- *
- * @param exposure how much a failure may reveal about released kernels, which decides whether it is withheld. This
- *     differs from failure to failure, so {@link #forBug} and {@link #forUnjudgedFailure} return a copy of this record
- *     with the right value
  */
-public record FailureReporter(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
+public record FailureReporter(KernelTarget target, Capabilities kernel, RunContext context) {
     /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
     TestResult resultWithCounterexample(Bug bug) {
-        return forBug(bug).writeAndReport(bug);
+        Finding finding = bug.finding();
+        TestResult test = resultWithoutFile(fileNameStem(finding), bug);
+        if (bug.isKnown()) {
+            return test;
+        }
+        boolean withheld = isWithheld(bug);
+        Path file = path(test.name() + Counterexamples.EXTENSION, withheld);
+        boolean written = writeCounterexample(finding, file, withheld);
+        if (withheld) {
+            // Do not attach the file to the result, since the HTML report would then copy it to a public place.
+            return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
+        }
+        if (!written) {
+            // There is no file, so put its contents into the result.
+            return test.withDetail(cex(finding, file).print());
+        }
+        TestResult.Location firstLineOfFile =
+                new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
+        return test.withCounterexample(file).withLocation(firstLineOfFile);
     }
 
     /** The result of a bug that an existing file or test has shown. No file is written. */
     TestResult resultWithoutFile(String name, Bug bug) {
-        return forBug(bug).result(name, bug);
+        boolean hasBase = target.base() != null;
+        return Redaction.result(name, bug, hasBase, exposureOf(bug));
     }
 
-    /** Returns a copy whose exposure suits this bug. */
-    FailureReporter forBug(Bug bug) {
-        return new FailureReporter(target, kernel, context, exposureOf(bug));
+    boolean isWithheld(Bug bug) {
+        return exposureOf(bug).withholds(bug.finding());
     }
 
     /**
-     * Returns a copy for a failure that is not judged yet. With a base, this failure is always withheld: even if its
-     * program is harmless on the patched kernel, it may crash the base.
+     * Whether to withhold a failure that is not judged yet. With a base, it is always withheld: even if its program is
+     * harmless on the patched kernel, it may crash the base.
      */
-    FailureReporter forUnjudgedFailure() {
-        return target.base() == null ? this : new FailureReporter(target, kernel, context, Exposure.BUG_OF_BASE);
+    boolean isWithheldUntilJudged(Finding finding) {
+        return target.base() != null || Redaction.withholds(finding);
     }
 
     /**
      * How much a bug may reveal about released kernels. A bug that the patch is shown to cause exists in no released
      * kernel, and so reveals nothing.
      */
-    private Exposure exposureOf(Bug bug) {
+    Exposure exposureOf(Bug bug) {
         // The bug counts as new, but the search for it on the base has left some doubt.
         boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
         if (bug.harmsBase() || baseMayHaveRelatedBug) {
@@ -77,36 +91,6 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
         return target.base() != null && bug.isNewAndRuledOutOnBase();
     }
 
-    private TestResult writeAndReport(Bug bug) {
-        Finding finding = bug.finding();
-        TestResult test = result(fileNameStem(finding), bug);
-        if (bug.isKnown()) {
-            return test;
-        }
-        Path file = path(finding, test.name() + Counterexamples.EXTENSION);
-        boolean written = write(finding, file);
-        if (isWithheld(finding)) {
-            // Do not attach the file to the result, since the HTML report would then copy it to a public place.
-            return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
-        }
-        if (!written) {
-            // There is no file, so put its contents into the result.
-            return test.withDetail(cex(finding, file).print());
-        }
-        TestResult.Location firstLineOfFile =
-                new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
-        return test.withCounterexample(file).withLocation(firstLineOfFile);
-    }
-
-    private TestResult result(String name, Bug bug) {
-        boolean hasBase = target.base() != null;
-        return Redaction.result(name, bug, hasBase, exposure);
-    }
-
-    boolean isWithheld(Finding finding) {
-        return exposure.withholds(finding);
-    }
-
     /**
      * Returns the name of a failure's file, without an extension. The name has the first 60 characters of the failure's
      * title, and a hash that tells programs apart without revealing them.
@@ -120,8 +104,8 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
     }
 
     /** The place of a failure's file: the private directory if it is withheld, and otherwise {@code --out}. */
-    Path path(Finding finding, String fileName) {
-        return (isWithheld(finding) ? target.privateDirectory() : context.out()).resolve(fileName);
+    Path path(String fileName, boolean withheld) {
+        return (withheld ? target.privateDirectory() : context.out()).resolve(fileName);
     }
 
     /** Returns the counterexample of a failure, with the command that replays it from {@code file}. */
@@ -134,8 +118,8 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
     }
 
     /** Writes a counterexample, and returns whether that worked. */
-    boolean write(Finding finding, Path file) {
-        return write(file, cex(finding, file).print(), isWithheld(finding));
+    boolean writeCounterexample(Finding finding, Path file, boolean withheld) {
+        return write(file, cex(finding, file).print(), withheld);
     }
 
     /**

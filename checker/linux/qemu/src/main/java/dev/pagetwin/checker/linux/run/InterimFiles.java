@@ -34,7 +34,7 @@ final class InterimFiles implements Bugs.Listener {
     /** Writes a failure before it is shrunk. Returns the action that deletes the unshrunk files again. */
     @Override
     public Runnable save(Finding finding) {
-        write(failureReporter.forUnjudgedFailure(), finding, "-unshrunk", unshrunkFiles);
+        write(finding, failureReporter.isWithheldUntilJudged(finding), "-unshrunk", unshrunkFiles);
         return () -> unshrunkFiles.removeIf(InterimFiles::delete);
     }
 
@@ -43,7 +43,7 @@ final class InterimFiles implements Bugs.Listener {
         if (bug.isKnown()) {
             return;
         }
-        boolean wroteNewFile = write(failureReporter.forBug(bug), bug.finding(), "-interim", shrunkFiles);
+        boolean wroteNewFile = write(bug.finding(), failureReporter.isWithheld(bug), "-interim", shrunkFiles);
         if (wroteNewFile) {
             unshrunkFiles.removeIf(InterimFiles::delete);
         }
@@ -63,11 +63,12 @@ final class InterimFiles implements Bugs.Listener {
     }
 
     /** Writes a failure, and adds its file to {@code written}. Returns true if the write worked and the file is new. */
-    private boolean write(FailureReporter reporter, Finding finding, String suffix, Set<Path> written) {
-        Path file = reporter.path(finding, FailureReporter.fileNameStem(finding) + suffix + Counterexamples.EXTENSION);
+    private boolean write(Finding finding, boolean withheld, String suffix, Set<Path> written) {
+        String name = FailureReporter.fileNameStem(finding) + suffix + Counterexamples.EXTENSION;
+        Path file = failureReporter.path(name, withheld);
         // Stop trying after the first failed write, so that a full disk is reported only once.
         if (hasEveryWriteSucceeded) {
-            hasEveryWriteSucceeded = reporter.write(finding, file);
+            hasEveryWriteSucceeded = failureReporter.writeCounterexample(finding, file, withheld);
         }
         return hasEveryWriteSucceeded && written.add(file);
     }

@@ -74,17 +74,10 @@ public final class KernelReplay {
      * Replays and reports one input. If it passes, returns its failures on the base, which the patch may have fixed.
      */
     private List<Finding> replayInput(KernelInput input, boolean noFunctionalChange, Debugger debugger) {
-        // An input that runs no changed code cannot show a fix. To see what this input alone runs, clear the coverage
-        // for the replay, and add the earlier coverage back afterwards.
-        BitSet ranEarlier = (BitSet) runner.coverage().clone();
-        runner.coverage().clear();
-        Replayer.Result result = replayer.replay(input, /* wanted= */ Code.NONE);
-        BitSet changedCode = runner.image().changedCode();
-        boolean mayRunPatch = changedCode.isEmpty() || changedCode.intersects(runner.coverage());
-        runner.coverage().or(ranEarlier);
-
-        boolean failed = result.end() == ReplayEnd.DIVERGED;
-        if (failed) {
+        CoveredReplay replay = replayWithCoverage(input);
+        Replayer.Result result = replay.result();
+        if (result.end() == ReplayEnd.DIVERGED) {
+            // The program has failed.
             Finding failing = reportFailures(input, result, debugger);
             debugger.stopForGdb(failing.programs(), failing.failure());
             return List.of();
@@ -94,18 +87,37 @@ public final class KernelReplay {
             summary.add(evidence);
             return List.of();
         }
+
+        // The program has passed, or has ended early without a failure.
         boolean passed = result.end() == ReplayEnd.COMPLETED;
-        List<Finding> baseFailures = passed && mayRunPatch ? failuresOnBase(input) : List.of();
+        boolean mayShowFix = passed && replay.mayHaveRunPatch();
+        List<Finding> baseFailures = mayShowFix ? failuresOnBase(input) : List.of();
         String listing = listingUnlessSensitive(input, baseFailures, debugger);
-        if (passed
-                && input instanceof KernelInput.Calls calls
-                && calls.recordedFailure().kind() == Failure.Kind.CHANGE) {
+        if (passed && input instanceof KernelInput.Calls calls && recordsBehaviourChange(calls)) {
             reportBehaviourChange(calls, noFunctionalChange, listing);
         } else {
             summary.add(VerdictTable.judge(evidence).withDetail(listing));
         }
         debugger.stopForGdb(replayer.programs(input), input.recordedFailure());
         return baseFailures;
+    }
+
+    /** A replay, and whether it ran changed code. That is assumed if the changed code is not known. */
+    private record CoveredReplay(Replayer.Result result, boolean mayHaveRunPatch) {}
+
+    private CoveredReplay replayWithCoverage(KernelInput input) {
+        // To see what this input alone runs, clear the runner's coverage, and add the earlier coverage back afterwards.
+        BitSet ranEarlier = (BitSet) runner.coverage().clone();
+        runner.coverage().clear();
+        Replayer.Result result = replayer.replay(input, /* wanted= */ Code.NONE);
+        BitSet changedCode = runner.image().changedCode();
+        boolean mayHaveRunPatch = changedCode.isEmpty() || changedCode.intersects(runner.coverage());
+        runner.coverage().or(ranEarlier);
+        return new CoveredReplay(result, mayHaveRunPatch);
+    }
+
+    private static boolean recordsBehaviourChange(KernelInput.Calls input) {
+        return input.recordedFailure().kind() == Failure.Kind.CHANGE;
     }
 
     private List<Finding> failuresOnBase(KernelInput input) {
@@ -139,15 +151,10 @@ public final class KernelReplay {
      */
     private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
-            // Decide whether the failure is known or new. If it comes from a race, add the kernel stacks of the race.
-            Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
-            Bug bug = RaceStacks.withStacks(run.asBug(judgement.finding(), judgement), runner, context.stop());
-            TestResult test = debugger.withKernelLog(run.failureReporter().resultWithoutFile(input.name(), bug), bug);
-            // If the file's program passes as written, the replayer varies the timing of its races and the allocation
-            // that fail-nth fails. So the program that has failed may differ from the file's program.
-            boolean differsFromFile = input instanceof KernelInput.Calls calls
-                    && !calls.cex().finding().programs().containsAll(finding.programs());
-            if (differsFromFile) {
+            Bug bug = judge(finding);
+            TestResult test = run.failureReporter().resultWithoutFile(input.name(), bug);
+            test = debugger.withKernelLog(test, bug);
+            if (differsFromFile(finding, input)) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
             run.addBugResult(bug, new FailurePageStates(run).withPageStates(test, bug));
@@ -156,6 +163,22 @@ public final class KernelReplay {
             }
         }
         return result.failures().get(0);
+    }
+
+    /** Decides whether a failure is known or new. If it comes from a race, adds the kernel stacks of the race. */
+    private Bug judge(Finding finding) {
+        Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
+        Bug bug = run.asBug(judgement.finding(), judgement);
+        return RaceStacks.withStacks(bug, runner, context.stop());
+    }
+
+    /**
+     * Whether the program that has failed is a variant of the file's program. If a program passes as written, the
+     * replayer varies the timing of its races, and which allocation it makes fail (with Linux's {@code fail-nth}).
+     */
+    private static boolean differsFromFile(Finding failing, KernelInput input) {
+        return input instanceof KernelInput.Calls calls
+                && !calls.cex().finding().programs().containsAll(failing.programs());
     }
 
     /** Reports a file that records a behaviour change, by reading the recorded value on both kernels again. */

@@ -7,7 +7,6 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.report.KernelSummary;
-import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.report.TriageLog;
 import dev.pagetwin.checker.linux.search.state.State;
@@ -37,7 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param judge repeats a failure, minimises its program, and decides whether the failure is new
  * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
- * @param stateTables the cache of {@link FailurePageStates}: for a failure, the state of its program's pages after each call
+ * @param stateTables the cache of {@link FailurePageStates}: for a failure, the state of its program's pages after each
+ *     call
  * @param samplePrograms the failing programs, and a few programs for each path through the patch. Lines that the patch
  *     deletes exist only in the base, so these programs later run there to measure the coverage of those lines
  * @param callsReachingPatch the tested system calls that ran changed code. A call is represented by the {@link State}
@@ -68,12 +68,9 @@ public record KernelRun(
         return base == null ? knownSignatures.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
-    /**
-     * Returns a reporter that assumes that a released kernel may have the same failures. It therefore keeps possible
-     * security bugs private.
-     */
+    /** Turns the failures of this run into counterexample files and test results. */
     public FailureReporter failureReporter() {
-        return new FailureReporter(target, features, context, Redaction.Exposure.SAME_FAILURE);
+        return new FailureReporter(target, features, context);
     }
 
     /** The work that both runners have done so far, counted in average system calls. */
@@ -92,7 +89,7 @@ public record KernelRun(
         if (needsOwnResult) {
             TestResult plainResult = failureReporter().resultWithCounterexample(bug);
             TestResult test = new FailurePageStates(this).withPageStates(plainResult, bug);
-            boolean withheld = failureReporter().forBug(bug).isWithheld(bug.finding());
+            boolean withheld = failureReporter().isWithheld(bug);
             // The attempts are the judge's log: repeating the failure, shrinking it, and trying it on the base.
             if (!bug.attempts().isEmpty()) {
                 summary.detailNote(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));

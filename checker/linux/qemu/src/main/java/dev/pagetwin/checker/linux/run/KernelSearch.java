@@ -1,10 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
-import dev.pagetwin.checker.linux.report.GuestLimitNotes;
-import dev.pagetwin.checker.linux.report.ReplayNotes;
 import dev.pagetwin.checker.linux.report.SearchReport;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.SearchSetup.Search;
@@ -13,7 +10,6 @@ import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.search.campaign.Store;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.state.Dice;
@@ -21,7 +17,6 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
-import dev.pagetwin.checker.linux.verdict.ExtentEvidence.SearchExtent;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
@@ -39,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       {@code check}, {@link CheckPlanner} makes the plan.
  *   <li>A {@link Scheduler} hands these programs to threads or to a cluster. A {@link Corpus} collects the results.
  *   <li>{@link SearchDriver} decides when the search ends, and {@link Triage} decides which failures are new.
- *   <li>{@link SearchReport} says what was tested.
+ *   <li>{@link SearchReporter} says what was tested.
  * </ol>
  *
  * <p>A <em>transition</em> is one system call made in one state of memory. In a list, a transition is represented by
@@ -47,19 +42,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * patch under test. The budget of a search is counted in <em>steps</em>, each the work of an average call.
  */
 public final class KernelSearch {
-
     /** The share of the remaining progress bar that the main search takes. */
     private static final double SEARCH_PROGRESS = 0.85;
-
-    /** The depth that is reported for a check, whose programs may have any length. */
-    private static final int NO_DEPTH = 0;
-
-    /**
-     * The worst rank that {@link #keepSamples} accepts. The corpus ranks each transition by what it was the first to
-     * do. Ranks 0 to 2 mean a new path through the changed functions, or a known path with a new type of call or from a
-     * simpler state. Higher ranks mean only new details, such as other arguments.
-     */
-    private static final int MAX_SAMPLE_RANK = 2;
 
     /**
      * The additional inputs of a search on a source tree, as opposed to a kernel image.
@@ -90,7 +74,7 @@ public final class KernelSearch {
      */
     public record Indexing(SearchBudget budget, long earlySearchSteps) {}
 
-    /** The saved seed, reused by {@code --resume}. */
+    /** The seed of the random numbers, as it is saved for {@code --resume}. */
     private record Seed(long value) {}
 
     private final KernelRun run;
@@ -134,7 +118,8 @@ public final class KernelSearch {
         Search search = new CheckPlanner(run, setup, tree, counterexamples).prepareSearch(seed, driver);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         ChangeResults.Policy policy = tree == null ? ChangeResults.Policy.LENIENT : tree.changePolicy;
-        runAndReport(search, budget, driver, NO_DEPTH, policy);
+        Comparison comparison = runToEnd(search, budget, driver);
+        new SearchReporter(run, search, driver.triage(), comparison).report(seed, SearchReport.NO_DEPTH, policy);
         return transitionsThatRanPatch(search.corpus());
     }
 
@@ -151,13 +136,10 @@ public final class KernelSearch {
                 /* counterexamples= */ List.of(),
                 new Dice(seed));
         Search search = setup.open(plan, plan.forExplore(request.depth()), /* singleThreadedSteps= */ 0);
-        runAndReport(
-                search,
-                SearchBudget.UNLIMITED,
-                new SearchDriver(
-                        run, new Triage(run, /* failFast= */ true), /* needsMoreCoverage= */ executed -> false),
-                request.depth(),
-                policy);
+        Triage triage = new Triage(run, /* failFast= */ true);
+        SearchDriver driver = new SearchDriver(run, triage, /* needsMoreCoverage= */ executed -> false);
+        Comparison comparison = runToEnd(search, SearchBudget.UNLIMITED, driver);
+        new SearchReporter(run, search, triage, comparison).report(seed, request.depth(), policy);
     }
 
     /**
@@ -184,77 +166,15 @@ public final class KernelSearch {
         }
     }
 
-    /**
-     * Runs a search to its end, and reports it.
-     *
-     * @param depth the depth of an exploration, or {@link #NO_DEPTH}
-     */
-    private void runAndReport(
-            Search search, SearchBudget budget, SearchDriver driver, int depth, ChangeResults.Policy policy) {
-        Corpus corpus = search.corpus();
+    /** Returns the differences from the base, or null if a failure or an interrupt has cut the search short. */
+    private @Nullable Comparison runToEnd(Search search, SearchBudget budget, SearchDriver driver) {
         // Hand this thread's booted guests over to the threads of the search.
         run.releaseVms();
         OverallProgress.beginStage(context, SEARCH_PROGRESS);
-        // The differences from the base that were found; null if a failure or an interrupt has ended the search.
-        Comparison comparison = driver.runToEnd(corpus, search.scheduler(), search.engine(), budget);
-
-        reportHowSearchRan(search);
-        keepSamples(corpus);
-
-        Triage triage = driver.triage();
-        // Report the behaviour changes: the differences from the base that the specification allows.
-        List<SearchReport.ReportedChange> changes = List.of();
-        if (comparison != null && corpus.kernels().hasBase()) {
-            changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
-        }
-        List<Scheduler.Row> strategyRows = search.scheduler().rows();
-        // If the search has finished without a new failure, add a result that says whether it has tested enough.
-        if (comparison != null && triage.areAllBugsKnown()) {
-            run.summary().add(SearchExtent.of(corpus, strategyRows));
-        }
-        new SearchReport(
-                        corpus,
-                        strategyRows,
-                        search.starts(),
-                        depth,
-                        comparison,
-                        triage.areAllBugsKnown(),
-                        triage.baseFailures())
-                .addTo(run.summary(), changes);
-        new FixedFailures(run).report(triage.baseFailures());
+        return driver.runToEnd(search, budget);
     }
 
-    /** Adds the notes on the seed, on resumed and replayed work, and on what the kernel could not test. */
-    private void reportHowSearchRan(Search search) {
-        Corpus corpus = search.corpus();
-        if (search.engine() instanceof Journal journal) {
-            run.summary()
-                    .note(
-                            Topic.RESUMED,
-                            Phrases.count(journal.reusedSteps(), "step")
-                                    + " were saved for these kernels and this seed");
-        }
-
-        run.summary().detailNote(Topic.SEARCHED, "seed " + seed);
-        run.target().search().rerunInstructions().forEach(line -> run.summary().detailNote(Topic.RERUN, line));
-
-        ReplayNotes.addReplayed(run.summary(), corpus.total().replayed());
-        GuestLimitNotes.reportMissingFeatures(run.summary(), run.features());
-    }
-
-    /**
-     * Keeps a few programs for each path through the patch. Lines that the patch deletes exist only in the base, so
-     * these samples later run there to measure the coverage of those lines.
-     */
-    private void keepSamples(Corpus corpus) {
-        for (Corpus.NovelTransition entry : corpus.novelTransitions()) {
-            if (entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK) {
-                run.samplePrograms().add(entry.transition().program());
-            }
-        }
-    }
-
-    /** The transitions that ran changed code and found something new, with the best rank first. */
+    /** The transitions that ran changed code and found something new. Those with the most important news come first. */
     private static List<State> transitionsThatRanPatch(Corpus corpus) {
         return corpus.novelTransitions().stream()
                 .sorted(Comparator.comparingInt(Corpus.NovelTransition::rank))

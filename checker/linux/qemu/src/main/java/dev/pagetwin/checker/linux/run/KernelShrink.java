@@ -84,22 +84,23 @@ public record KernelShrink(KernelRun run) {
 
     /** Writes the shrunk counterexample under the name of {@code inputFile}, and reports how many calls are left. */
     private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path inputFile) {
-        // This reporter chooses a private directory if the failure may be a security bug.
-        FailureReporter reporter = run.failureReporter().forBug(run.asBug(shrunk, judgement));
+        FailureReporter reporter = run.failureReporter();
+        // The file goes to a private directory if the failure may be a security bug.
+        boolean withheld = reporter.exposureOf(run.asBug(shrunk, judgement)).withholds(shrunk);
         boolean fromStdin = inputFile.toString().equals("-");
         String name = fromStdin
                 ? FailureReporter.fileNameStem(shrunk) + Counterexamples.EXTENSION
                 : String.valueOf(inputFile.getFileName());
-        Path output = reporter.path(shrunk, name);
+        Path output = reporter.path(name, withheld);
         ShrunkFile evidence = new ShrunkFile(
                 output,
                 shrunk.program().calls().size(),
                 original.program().calls().size(),
-                reporter.write(shrunk, output));
+                reporter.writeCounterexample(shrunk, output, withheld));
         run.summary().add(evidence);
         if (evidence.written()) {
             run.summary().note(Topic.SHRUNK, evidence.message());
-            run.summary().noteWrittenFile(output, reporter.isWithheld(shrunk));
+            run.summary().noteWrittenFile(output, withheld);
         }
     }
 }

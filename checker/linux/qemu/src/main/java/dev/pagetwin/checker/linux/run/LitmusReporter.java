@@ -134,7 +134,7 @@ record LitmusReporter(
         for (String statement : whatWasTested) {
             lines.addAll(Wrap.words("  - ", statement));
         }
-        if (bug != null && !run.failureReporter().forBug(bug).isWithheld(bug.finding())) {
+        if (bug != null && !run.failureReporter().isWithheld(bug)) {
             // For each race in the failing program, show the source lines at which the kernel was preempted.
             Finding finding = bug.finding();
             UserTests.TreeContext tree = treeContext;

@@ -105,30 +105,34 @@ final class LitmusRun {
     private OutcomeTable<Sweep> sweep(boolean exhaustive, double progressShare) {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
+        run.releaseVms();
         try (Engine engine = openEngine(run.target().vm(), run.runner(), baseVm, base)) {
-            Sweep tested = new Sweep(
-                    run.runner(),
-                    run.features(),
-                    engine,
-                    new SweepListener(/* watchesBase= */ false),
-                    /* checksLeaks= */ true);
+            Sweep tested =
+                    new Sweep(run.runner(), run.features(), engine, new TestedListener(), /* checksLeaks= */ true);
             OverallProgress.beginStage(run.context(), base == null ? progressShare : progressShare / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.hasEndedEarly()) {
                 return new OutcomeTable<>(test, tested, /* base= */ null);
             }
-            // Each sweep gets half of progressShare, but beginStage() takes a share of what is left of the bar.
-            // With a progressShare of 0.4, the first sweep has left 0.8, so the base takes 0.2 / 0.8 = 0.4 / (2 - 0.4).
-            OverallProgress.beginStage(run.context(), progressShare / (2 - progressShare));
+            OverallProgress.beginStage(run.context(), shareOfSecondHalf(progressShare));
             return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
     }
 
+    /**
+     * Each of the two sweeps takes half of the test's share of the progress bar. But a stage's share is a share of what
+     * is left of the bar. For a test with 0.4, the first sweep takes 0.2 and leaves 0.8, so the second needs 0.2 / 0.8.
+     */
+    private static double shareOfSecondHalf(double progressShare) {
+        return progressShare / (2 - progressShare);
+    }
+
     /** Sweeps the base, and checks that its differences from the {@code tested} sweep are not due to chance. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
+        run.releaseVms();
+        // Here the base is the kernel that is swept, and it is compared with no other kernel.
         try (Engine engine = withDiskCache(vm, openEngine(vm, base, /* baseVm= */ null, /* base= */ null))) {
-            Sweep baseSweep = new Sweep(
-                    base, run.features(), engine, new SweepListener(/* watchesBase= */ true), /* checksLeaks= */ false);
+            Sweep baseSweep = new Sweep(base, run.features(), engine, new BaseListener(), /* checksLeaks= */ false);
             baseSweep.run(test.cases(), exhaustive);
             if (!exhaustive) {
                 // Each sweep has tried only a sample of the preemption points, and may have missed an outcome by
@@ -160,11 +164,10 @@ final class LitmusRun {
     }
 
     /**
-     * Returns an engine, which runs a sweep's programs in parallel on the kernel of {@code runner}. The VMs that are
-     * already booted are released first, so that the engine can reuse them.
+     * Returns an engine, which runs a sweep's programs in parallel on the kernel of {@code runner}. The engine reuses
+     * the booted VMs that have been released.
      */
     private Engine openEngine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
-        run.releaseVms();
         Campaign campaign = new Campaign(vm, baseVm, run.features(), Patch.NONE);
         Kernels kernels = new Kernels(run.features(), Patch.NONE, runner.image(), base == null ? null : base.image());
         return run.target().search().engine(campaign, kernels, run.context());
@@ -184,44 +187,46 @@ final class LitmusRun {
             return;
         }
         List<TestResult> results = run.summary().tests();
+        String nameOfResult = FailureReporter.fileNameStem(bug.finding());
         for (int i = earlierResultCount; i < results.size(); i++) {
-            if (results.get(i).name().equals(FailureReporter.fileNameStem(bug.finding()))) {
+            if (results.get(i).name().equals(nameOfResult)) {
                 results.set(i, debugger.withKernelLog(results.get(i), bug));
             }
         }
     }
 
-    /**
-     * Receives the results of one kernel's sweep, and shows its progress. {@link Triage} judges the failures of the
-     * kernel under test. The failures of the base are just recorded: to judge a failure, triage runs the base itself.
-     */
-    private final class SweepListener implements Sweep.Listener {
-        private final boolean watchesBase;
-
-        SweepListener(boolean watchesBase) {
-            this.watchesBase = watchesBase;
+    /** Has the failures of the kernel under test judged as they occur. */
+    private final class TestedListener extends SweepListener {
+        @Override
+        public void take(JobResult result) {
+            triage.judge(test.name(), result.failures());
         }
 
         @Override
+        public void at(String activity, long done, long total) {
+            run.context().progress().at(test.fileName() + ", " + activity, done, total);
+        }
+    }
+
+    /** Only records the failures of the base. They need no judging, since the patch cannot have caused them. */
+    private final class BaseListener extends SweepListener {
+        @Override
         public void take(JobResult result) {
-            if (watchesBase) {
-                for (JobResult.Failed failed : result.failures()) {
-                    // ours() has the failures of the kernel that is being swept, which is the base here.
-                    Failure firstFailure = failed.ours().get(0);
-                    triage.addFailureOfBase(new Finding(failed.program(), firstFailure));
-                }
-            } else {
-                triage.judge(test.name(), result.failures());
+            for (JobResult.Failed failed : result.failures()) {
+                // ours() has the failures of the kernel that is being swept, which is the base here.
+                Failure firstFailure = failed.ours().get(0);
+                triage.addFailureOfBase(new Finding(failed.program(), firstFailure));
             }
         }
 
         @Override
         public void at(String activity, long done, long total) {
-            run.context()
-                    .progress()
-                    .at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
+            run.context().progress().at(test.fileName() + " on the base, " + activity, done, total);
         }
+    }
 
+    /** Receives the results and the progress of a sweep, and tells it when to stop. */
+    private abstract class SweepListener implements Sweep.Listener {
         /** Whether the sweep should stop, because a new bug was found or the user has interrupted the run. */
         @Override
         public boolean shouldStop() {

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.SearchSetup.Search;
 import dev.pagetwin.checker.linux.run.budget.SearchClock;
 import dev.pagetwin.checker.linux.run.budget.SearchExtension;
 import dev.pagetwin.checker.linux.run.budget.TriageAllowance;
@@ -32,8 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Budgets are counted in steps. One step is the work of an average system call.
  *
- * <p>{@link KernelSearch} may call {@link #runEarlySearch} before the main search. That short search can find a bug
- * without waiting for the main search's slow preparation, which records the calls that reach each kernel function.
+ * <p>Every search goes through {@link #runToEnd}. Before that, {@link CheckPlanner} may call {@link #runEarlySearch}: a
+ * short search that needs no slow preparation. If that finds a new bug, {@code runToEnd} is given the same search to
+ * continue. Otherwise it is given a new one.
  */
 final class SearchDriver implements Scheduler.Listener {
     /** The share of the remaining progress bar that an extension of the search takes. */
@@ -49,8 +51,12 @@ final class SearchDriver implements Scheduler.Listener {
     /** An extra budget for judging failures, so that judging does not use up the search's own budget. */
     private final TriageAllowance allowance;
 
-    // The early search and the main search each start with a new extension and a new clock.
+    // These two belong to the current search. See startNewSearch().
+
+    /** Watches the results for a reason to go on beyond the budget. */
     private SearchExtension extension = new SearchExtension();
+
+    /** Measures the time for {@code --for}. */
     private SearchClock clock = new SearchClock(/* reusedSteps= */ () -> 0);
 
     SearchDriver(KernelRun run, Triage triage, Predicate<BitSet> needsMoreCoverage) {
@@ -69,19 +75,16 @@ final class SearchDriver implements Scheduler.Listener {
      * Runs the early search for {@code steps} steps. The engine stays open, and {@link #runToEnd} reports the bugs
      * later. If QEMU fails, though, the engine is closed and the bugs are reported at once.
      *
-     * @param corpus collects the search's results and coverage
-     * @param engine runs the tests
-     * @return whether the main search is unnecessary, because of a new bug or an interrupt
+     * @return whether it has found a new bug, or was interrupted
      */
-    boolean runEarlySearch(long steps, Corpus corpus, Scheduler scheduler, Engine engine) {
-        startNewSearch(engine);
+    boolean runEarlySearch(Search search, long steps) {
+        startNewSearch(search.engine());
         try {
-            scheduler.runUntil(steps, engine, this);
+            search.scheduler().runUntil(steps, search.engine(), this);
             return triage.hasNewBug() || context.stop().shouldStop();
         } catch (RuntimeException e) {
-            engine.close();
-            run.runner().coverage().or(corpus.total().coverage());
-            triage.report(/* completed= */ false);
+            search.engine().close();
+            reportCoverageAndBugs(search, /* completed= */ false);
             throw e;
         }
     }
@@ -89,40 +92,50 @@ final class SearchDriver implements Scheduler.Listener {
     /**
      * Runs the search to its end, and reports its bugs even if QEMU fails.
      *
-     * @return the confirmed differences from the kernel without the patch, or null if the search has
-     *     {@link Triage#hasEndedEarly ended early}
+     * @return the confirmed differences from the kernel without the patch; null if an interrupt or {@code --fail-fast}
+     *     has cut the search short
      */
     @Nullable
-    Comparison runToEnd(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
-        // If the early search has found a new bug, then this method continues that search, and its clock goes on.
-        if (!triage.hasNewBug()) {
-            startNewSearch(engine);
+    Comparison runToEnd(Search search, SearchBudget budget) {
+        boolean continuesEarlySearch = triage.hasNewBug();
+        if (!continuesEarlySearch) {
+            startNewSearch(search.engine());
         }
         boolean completed = false;
         try {
-            scheduler.run(engine, budget, this);
-            context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
-            // Repeat the calls in which the two kernels have differed, to confirm the differences. These runs may show
-            // further failures. The report credits these to the strategy DIRECTED, which tests single calls.
-            Comparison comparison = triage.hasEndedEarly() ? null : Comparison.of(corpus, context.stop());
-            if (comparison != null) {
-                triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
-            }
+            search.scheduler().run(search.engine(), budget, this);
+            Comparison comparison = confirmDifferences(search.corpus());
             completed = true;
-            // An interrupt leaves differences unconfirmed. Return null then, so that the report does not claim that
-            // there are no differences.
-            return context.stop().shouldStop() ? null : comparison;
+            return comparison;
         } finally {
-            // Add the search's coverage to the run's coverage, even if QEMU has failed.
-            run.runner().coverage().or(corpus.total().coverage());
-            triage.report(completed);
+            reportCoverageAndBugs(search, completed);
         }
+    }
+
+    /**
+     * Repeats the calls in which the two kernels have differed. Returns null if the search is cut short, so that the
+     * report does not claim that there are no differences.
+     */
+    private @Nullable Comparison confirmDifferences(Corpus corpus) {
+        context.progress().at("confirming differences", /* steps= */ 0, /* max= */ 0);
+        if (triage.hasEndedEarly()) {
+            return null;
+        }
+        Comparison comparison = Comparison.of(corpus, context.stop());
+        // The repeated calls may show further failures. Credit these to the strategy that tests single calls.
+        triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
+        return context.stop().shouldStop() ? null : comparison;
+    }
+
+    /** Adds the search's coverage and bugs to those of the run. {@code completed} is false after an exception. */
+    private void reportCoverageAndBugs(Search search, boolean completed) {
+        run.runner().coverage().or(search.corpus().total().coverage());
+        triage.report(completed);
     }
 
     private void startNewSearch(Engine engine) {
         extension = new SearchExtension();
-        // With --resume, the engine is a Journal, which reuses saved results. The clock does not count the time for
-        // that.
+        // With --resume, the engine is a Journal, which reuses saved results. The clock leaves out the time for that.
         clock = new SearchClock(engine instanceof Journal journal ? journal::reusedSteps : () -> 0);
     }
 

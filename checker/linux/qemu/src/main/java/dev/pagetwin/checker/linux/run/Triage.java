@@ -164,8 +164,7 @@ final class Triage {
      * bug of a released kernel.
      */
     boolean hasPossibleSecurityBug() {
-        return bugs.all().stream()
-                        .anyMatch(bug -> run.failureReporter().forBug(bug).isWithheld(bug.finding()))
+        return bugs.all().stream().anyMatch(run.failureReporter()::isWithheld)
                 || baseFailures().stream().anyMatch(finding -> Redaction.withholds(finding));
     }
 

@@ -22,7 +22,6 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
@@ -185,8 +184,7 @@ class PatchVerdictTest {
                         Progress.NONE,
                         Stop.NEVER,
                         Baseline.NONE,
-                        line -> {}),
-                Redaction.Exposure.SAME_FAILURE);
+                        line -> {}));
     }
 
     @Test

@@ -73,14 +73,7 @@ final class Blame {
     List<TestResult> explain(@Nullable KernelRun run) {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
-            for (TestResult difference : new FeatureComparison(pair).differences(run.features())) {
-                // A difference that passes is a feature that the series adds.
-                if (difference.verdict() == Verdict.PASS) {
-                    session.summary().note(Topic.NEW, difference.name() + " " + difference.message());
-                    continue;
-                }
-                results.add(explainFeature(difference, run.features()));
-            }
+            results.addAll(explainFeatureDifferences(run.features()));
         }
         for (TestResult test : session.summary().tests()) {
             results.add(explainResult(session.kernels().withSourceLines(test), run));
@@ -88,16 +81,24 @@ final class Blame {
         return results;
     }
 
-    /** Explains a feature that only one of the kernels has, unless the user's {@code --baseline} file accepts that. */
-    private TestResult explainFeature(TestResult difference, Capabilities patched) {
-        if (!session.context().failsRun(difference) && !difference.isInconclusive()) {
-            return difference;
+    /** Returns a result for each feature that only one kernel has. A feature that the series adds gets just a note. */
+    private List<TestResult> explainFeatureDifferences(Capabilities patched) {
+        List<TestResult> results = new ArrayList<>();
+        for (TestResult difference : new FeatureComparison(pair).differences(patched)) {
+            boolean isAddedBySeries = difference.verdict() == Verdict.PASS;
+            if (isAddedBySeries) {
+                session.summary().note(Topic.NEW, difference.name() + " " + difference.message());
+            } else if (session.context().failsRun(difference) || difference.isInconclusive()) {
+                TestResult located = withChangedLine(difference);
+                Symptom symptom = Symptom.ofFeature(difference, pair.baseFeatures(patched));
+                bisectLater(located, symptom, Hint.NONE, patchReport::explainBoot);
+                results.add(located);
+            } else {
+                // The user's --baseline file accepts this difference.
+                results.add(difference);
+            }
         }
-        return bisectLater(
-                withChangedLine(difference),
-                Symptom.ofFeature(difference, pair.baseFeatures(patched)),
-                Hint.NONE,
-                patchReport::explainBoot);
+        return results;
     }
 
     /** Explains one result of the session if it fails the run, and otherwise returns it unchanged. */
@@ -109,14 +110,15 @@ final class Blame {
         if (base == null) {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
-        // If the patched kernel has not booted, the bisection tests whether each kernel boots.
         if (run == null) {
-            return bisectLater(
-                    withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, patchReport::explainBoot);
+            // The patched kernel has not booted. So look for the first patch with which the boot fails.
+            TestResult located = withChangedLine(test);
+            bisectLater(located, Symptom.ofBoot(base.bootErrors()), Hint.NONE, patchReport::explainBoot);
+            return located;
         }
         Finding finding = run.regressions().get(test.name());
-        // regressions() has the failing programs that the series is shown to cause. Bisection needs such a program.
         if (finding == null) {
+            // No program is shown to fail because of the series, so there is nothing to bisect with.
             return withChangedLine(test);
         }
         boolean isFirstOfItsTitle = bisectedTitles.add(finding.failure().title());
@@ -131,30 +133,40 @@ final class Blame {
         Path file = test.counterexample();
         KernelCex cex = run.failureReporter().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
         FailingProgramRuns reruns = new FailingProgramRuns(pair, base);
-        FindingCoverage instructions = new FindingCoverage(finding);
-        CoverageReport changedCodeOfLastProgram = reruns.changedLinesOf(instructions::ofLastProgram);
-        CoverageReport changedCodeOfEarlierPrograms = reruns.changedLinesOf(instructions::ofEarlierPrograms);
-        // Some failures show only after earlier programs have run in the same boot. If the failing program itself runs
-        // no changed code, then an earlier program has caused the damage.
-        boolean blamesEarlier = !finding.earlier().isEmpty()
-                && changedCodeOfLastProgram.whereChangedCodeRan().isEmpty();
-        PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
-                changedCodeOfEarlierPrograms,
-                changedCodeOfLastProgram,
-                /* suspect= */ blamesEarlier ? changedCodeOfEarlierPrograms : changedCodeOfLastProgram);
-        TestResult withHtml = new FailurePageStates(run).withHtmlReport(test, finding, cex);
-        StateTable pages = new FailurePageStates(run).table(finding);
+        PatchReport.CodeThatRan ran = changedCodeRunBy(finding, reruns);
+        FailurePageStates pageStates = new FailurePageStates(run);
+        TestResult withHtml = pageStates.withHtmlReport(test, finding, cex);
+        StateTable pages = pageStates.table(finding);
         // Make and test the reproducer now. By the time that bisection has found the patch, the VMs are shut down.
         Reproducers.Reproducer reproducer = file == null ? null : reruns.makeReproducer(cex, run);
         // Tells the bisection which patches have code that the failure runs.
         Hint hint = new Hint(
                 ran.suspect().patchesThatRan(session.series()),
-                blamesEarlier ? "in an earlier program" : "in this program");
-        return bisectLater(
+                blamesEarlierProgram(finding, ran.last()) ? "in an earlier program" : "in this program");
+        bisectLater(
                 withHtml,
                 Symptom.ofFailure(finding),
                 hint,
                 (result, culprit) -> patchReport.explain(result, cex, pages, reproducer, ran, culprit));
+        return withHtml;
+    }
+
+    /** Runs a failure's programs again, to see which changed lines they run. */
+    private static PatchReport.CodeThatRan changedCodeRunBy(Finding finding, FailingProgramRuns reruns) {
+        FindingCoverage instructions = new FindingCoverage(finding);
+        CoverageReport last = reruns.changedLinesOf(instructions::ofLastProgram);
+        CoverageReport earlier = reruns.changedLinesOf(instructions::ofEarlierPrograms);
+        CoverageReport suspect = blamesEarlierProgram(finding, last) ? earlier : last;
+        return new PatchReport.CodeThatRan(earlier, last, suspect);
+    }
+
+    /**
+     * Some failures show only after earlier programs have run in the same boot. If the last program, which fails, runs
+     * no changed code, then an earlier program has caused the damage.
+     */
+    private static boolean blamesEarlierProgram(Finding finding, CoverageReport ofLastProgram) {
+        return !finding.earlier().isEmpty()
+                && ofLastProgram.whereChangedCodeRan().isEmpty();
     }
 
     /** Adds source files and lines to the kernel stacks of a failure. */
@@ -168,18 +180,16 @@ final class Blame {
     }
 
     /**
-     * Registers a test result for bisection, and returns it unchanged. {@link Attribution} applies {@code explain} to
-     * it after the verdict.
+     * Registers a test result for bisection.
+     *
+     * @param symptom tests whether a kernel has the failure
+     * @param addCulprit is called after the verdict, with the result and the patch that the bisection has found
      */
-    private TestResult bisectLater(
-            TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> explain) {
+    private void bisectLater(
+            TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> addCulprit) {
         Bisection bisection = new Bisection(session.series().patches(), hint);
-        session.attribution()
-                .register(
-                        test.name(),
-                        test.message(),
-                        new Attribution.CulpritQuery(session, symptom, bisection, explain));
-        return test;
+        Attribution.CulpritQuery query = new Attribution.CulpritQuery(session, symptom, bisection, addCulprit);
+        session.attribution().register(test.name(), test.message(), query);
     }
 
     /**

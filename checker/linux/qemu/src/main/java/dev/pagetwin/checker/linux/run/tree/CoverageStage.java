@@ -77,8 +77,8 @@ record CoverageStage(KernelPair pair) {
      * Tries to cover the deleted lines that have not run yet. Does nothing unless the coverage is too low for a PASS,
      * and covering these lines would make it high enough.
      *
-     * <p>One search finds calls that reach the lines on the base. A second search then makes the same calls on the
-     * patched kernel, because only that tests whether deleting the lines has broken anything.
+     * <p>{@link #searchBase} finds calls that reach the lines on the base. {@link #searchPatched} then makes the same
+     * calls on the patched kernel, because only that tests whether deleting the lines has broken anything.
      */
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
@@ -87,10 +87,7 @@ record CoverageStage(KernelPair pair) {
             return earlier;
         }
         BitSet deletedCodeNotRun = base.deletedLines().instructionsNotRun(earlier.ranOnBase());
-        boolean couldChangeVerdict = !deletedCodeNotRun.isEmpty()
-                && !hasEnoughCoverage(earlier)
-                && hasEnoughCoverage(earlier.plusRanOnBase(deletedCodeNotRun));
-        if (!couldChangeVerdict) {
+        if (!couldChangeVerdict(deletedCodeNotRun, earlier)) {
             return earlier;
         }
         session.summary().detailNote(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
@@ -99,16 +96,14 @@ record CoverageStage(KernelPair pair) {
         if (baseResults.callsReachingPatch().isEmpty() || !session.canStillPass(results)) {
             return results;
         }
-        Session furtherSession = session.forFurtherSearch(
-                "for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
-        SeriesResults patchedResults = pair.rebootAndSearch(
-                furtherSession, budgets.indexingOfFurtherSearch(), results, baseResults.callsReachingPatch());
-        List<TestResult> changes = furtherSession.summary().changes();
-        session.summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", changes);
-        // Of the second search's results, keep only new failures, inconclusive results, and differences in behaviour
-        // from the base.
-        SeriesResults onlyProblems = patchedResults.withTests(patchedResults.problems());
-        return results.plus(onlyProblems).plusTests(changes);
+        return results.plus(searchPatched(baseResults.callsReachingPatch(), results, budgets));
+    }
+
+    /** Whether the coverage is too low now, and would be high enough if these instructions of the base ran too. */
+    private boolean couldChangeVerdict(BitSet deletedCode, SeriesResults earlier) {
+        return !deletedCode.isEmpty()
+                && !hasEnoughCoverage(earlier)
+                && hasEnoughCoverage(earlier.plusRanOnBase(deletedCode));
     }
 
     /**
@@ -146,6 +141,22 @@ record CoverageStage(KernelPair pair) {
                     callsReachingPatch,
                     failures);
         }
+    }
+
+    /**
+     * Searches the patched kernel, starting with {@code calls}. Of that search's test results, returns only the new
+     * failures, the inconclusive results, and the differences in behaviour from the base.
+     */
+    private SeriesResults searchPatched(List<State> calls, SeriesResults earlier, Budgets budgets) {
+        Session furtherSession = pair.session()
+                .forFurtherSearch(
+                        "for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        KernelSearch.Indexing indexing = budgets.indexingOfFurtherSearch();
+        SeriesResults results = pair.rebootAndRun(
+                furtherSession, earlier, (rebooted, run) -> rebooted.search(run, indexing, earlier, calls));
+        List<TestResult> behaviourChanges = furtherSession.summary().changes();
+        pair.session().summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", behaviourChanges);
+        return results.withTests(results.problems()).plusTests(behaviourChanges);
     }
 
     /** Whether enough changed lines have run for {@code --fail-under}. */

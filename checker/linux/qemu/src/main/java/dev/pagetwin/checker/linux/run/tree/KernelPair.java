@@ -57,7 +57,8 @@ record KernelPair(
      * one thread is busy until the search starts, so a second thread is free to do that.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
-        if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) {
+        boolean searchesOnCluster = session.settings().cluster() != null;
+        if (searchesOnCluster || session.settings().threads(session.context()) == 1) {
             return boot(session, coverage, guests);
         }
         VmConfig vm = patchedVm(session, coverage);
@@ -102,15 +103,16 @@ record KernelPair(
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
             tests.add(VerdictTable.judge(new OnlySkips()));
         }
-        return run == null
-                ? SeriesResults.NONE.withTests(tests).plusRanOnPatched(executed)
-                : new SeriesResults(
-                        tests,
-                        executed,
-                        run.ranOnBase(),
-                        run.samplePrograms(),
-                        run.callsReachingPatch(),
-                        run.judge().baseFailures());
+        if (run == null) {
+            return SeriesResults.NONE.withTests(tests).plusRanOnPatched(executed);
+        }
+        return new SeriesResults(
+                tests,
+                executed,
+                run.ranOnBase(),
+                run.samplePrograms(),
+                run.callsReachingPatch(),
+                run.judge().baseFailures());
     }
 
     /**
@@ -123,9 +125,7 @@ record KernelPair(
      *     the state of memory after the call
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> firstCalls) {
-        CoverageGate gate = session.request().coverageGate();
-        Predicate<BitSet> needsMoreCoverage = executed -> gate.wantsMoreSearch(
-                coverage.measure(earlier.plusRanOnPatched(executed).ranOnPatched()));
+        Predicate<BitSet> needsMoreCoverage = executed -> needsMoreCoverage(earlier.plusRanOnPatched(executed));
         KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 session.kernels(),
                 index,
@@ -137,13 +137,18 @@ record KernelPair(
         run.callsReachingPatch().addAll(new KernelSearch(run).check(tree));
     }
 
-    /** Boots the patched kernel again for a further session, and searches it against the same base. */
-    SeriesResults rebootAndSearch(
-            Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> firstCalls) {
-        return rebootAndRun(further, earlier, (pair, run) -> pair.search(run, index, earlier, firstCalls));
+    /** Whether so few changed lines have run that a search should go on beyond its budget. */
+    private boolean needsMoreCoverage(SeriesResults results) {
+        CoverageGate gate = session.request().coverageGate();
+        return gate.wantsMoreSearch(coverage.measure(results.ranOnPatched()));
     }
 
-    /** Boots the patched kernel again for a further session, and runs a command against the same base. */
+    /**
+     * Like {@link #runAndBlame}, but in a further session, for which the patched kernel boots again. The base stays.
+     *
+     * @param earlier the results of the earlier sessions
+     * @param command receives the new pair, and the run on it
+     */
     SeriesResults rebootAndRun(Session further, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());

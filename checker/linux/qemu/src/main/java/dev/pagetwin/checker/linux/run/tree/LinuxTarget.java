@@ -66,9 +66,7 @@ public record LinuxTarget(
             return new CoverageGate(failUnder);
         }
 
-        /**
-         * The names of what the user has set: the file paths of {@code --set}, and the parameters of {@code --append}.
-         */
+        /** The file paths of {@code --set}, and the parameters of {@code --append}. */
         List<String> setNames() {
             return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+")))
                     .toList();
