@@ -118,7 +118,7 @@ final class BaseInquiry {
             sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
-        if (baseBugs.lacksCallOf(base, finding)) {
+        if (baseBugs.baseLacksAFeatureFor(base, finding)) {
             // The base fails only because it does not support one of the calls. That does not excuse the patch.
             sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));

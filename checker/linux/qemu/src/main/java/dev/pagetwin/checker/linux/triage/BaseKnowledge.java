@@ -48,7 +48,7 @@ final class BaseKnowledge {
      * Whether the programs make a call that the base does not support. The base is then bound to fail on them, so its
      * failure says nothing about the patch.
      */
-    boolean lacksCallOf(Runner base, Finding finding) {
+    boolean baseLacksAFeatureFor(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
         return finding.programs().stream().anyMatch(program -> ofBase.missingFeatureFor(program) != null);
     }

@@ -93,7 +93,7 @@ final class BaseTrial {
                 // The failure names a kernel function, as a crash does. The shrunk program causes it on both kernels,
                 // and runs no changed line. So the bug is old. The longer program passed on the base only because its
                 // other calls hid the bug there.
-                return sameOnBase(shrunk);
+                return excuseAsSameOnBase(shrunk);
             }
             // Shrinking has turned the failure into a bug that the base has too. Shrink again, and this time reject
             // each candidate that fails on the base. That is slower.
@@ -162,7 +162,7 @@ final class BaseTrial {
     }
 
     /** Records that the base has a failure, and returns the judgement that says so. */
-    Known sameOnBase(Finding finding) {
+    Known excuseAsSameOnBase(Finding finding) {
         baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
         baseBugs.addExample(finding);
         return new Known(finding, Rule.SAME_ON_BASE);

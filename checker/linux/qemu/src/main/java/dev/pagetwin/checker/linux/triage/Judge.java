@@ -135,7 +135,7 @@ public final class Judge {
             return baseBugs.baselineAcceptsTitle(unshrunk.failure()) ? new Known(unshrunk, Rule.BASELINE) : null;
         }
         boolean baseFailsAlike = unshrunk.withoutEarlierPrograms().failsAlikeOn(trial.base());
-        return baseFailsAlike ? trial.sameOnBase(unshrunk) : null;
+        return baseFailsAlike ? trial.excuseAsSameOnBase(unshrunk) : null;
     }
 
     /**
@@ -237,7 +237,7 @@ public final class Judge {
     /** Judges a failure that repeats, by running it on the base before and after shrinking. */
     private Judgement judgeAgainstBase(BaseTrial trial, Finding repeated, boolean shrink, List<Attempt> log) {
         if (trial.failsAlikeAndLog(repeated, Question.SAME_PROGRAM, log)) {
-            return trial.sameOnBase(repeated);
+            return trial.excuseAsSameOnBase(repeated);
         }
         // The failure may be a wrong value that is followed by a crash. If the base has the wrong value but does not
         // crash, only the crash is new. Judge that crash instead.
