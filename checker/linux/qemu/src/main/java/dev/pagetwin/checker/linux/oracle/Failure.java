@@ -292,7 +292,7 @@ public record Failure(
     }
 
     /** The kernel's report, and then the stacks of the races. */
-    public String fullDetail() {
+    public String detailWithRaceStacks() {
         if (raceStacks.isEmpty()) {
             return detail;
         }
@@ -300,13 +300,13 @@ public record Failure(
         return report + RACE_SECTION + "\n" + String.join("\n", raceStacks);
     }
 
-    /** Returns the {@link #rationale} followed by the {@link #fullDetail}. */
-    public String explanation() {
+    /** Returns the {@link #rationale} followed by the {@link #detailWithRaceStacks}. */
+    public String rationaleAndDetail() {
         StringBuilder text = new StringBuilder();
         for (String paragraph : rationale()) {
             Wrap.words("", paragraph).forEach(line -> text.append(line).append('\n'));
         }
-        return text + fullDetail();
+        return text + detailWithRaceStacks();
     }
 
     // Changed copies.

@@ -211,7 +211,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Like {@link #resume} with {@code unchecked}, but also records the timing of each call in the trace. */
-    public Outcome resumeWithTiming(Program program) {
+    public Outcome resumeUncheckedWithTiming(Program program) {
         Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ true);
         return traceJudge.judge(program.asUnchecked(), trace);
     }

@@ -82,7 +82,7 @@ public record KernelCexJson(
                     failure.call(),
                     failure.message(),
                     mismatch == null ? null : MismatchJson.of(mismatch),
-                    failure.fullDetail().lines().toList());
+                    failure.detailWithRaceStacks().lines().toList());
         }
     }
 

@@ -132,8 +132,8 @@ public final class KernelCexPage {
                 .toList();
         values.put("hasEvents", !events.isEmpty());
         values.put("events", events);
-        values.put("hasStack", !failure.fullDetail().isEmpty());
-        values.put("stack", failure.fullDetail().replace('\t', ' ').lines().toList());
+        values.put("hasStack", !failure.detailWithRaceStacks().isEmpty());
+        values.put("stack", failure.detailWithRaceStacks().replace('\t', ' ').lines().toList());
         List<LegendEntry> legend = new ArrayList<>();
         KernelCexText.legend(program).forEach((term, meaning) -> legend.add(new LegendEntry(term, meaning)));
         values.put("legend", legend);

@@ -60,7 +60,7 @@ public final class Redaction {
             return result.withDetail(ADVICE);
         }
         String calls = String.join("\n", KernelCex.listingWithHeadings(finding));
-        return result.withDetail(calls + "\n" + finding.failure().explanation());
+        return result.withDetail(calls + "\n" + finding.failure().rationaleAndDetail());
     }
 
     /**

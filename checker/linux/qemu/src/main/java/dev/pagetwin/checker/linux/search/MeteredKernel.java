@@ -187,7 +187,7 @@ public final class MeteredKernel {
         if (!enter(prefix).isPaused()) {
             return null;
         }
-        Outcome outcome = runner.resumeWithTiming(program);
+        Outcome outcome = runner.resumeUncheckedWithTiming(program);
         countAndReport(outcome);
         judge.accept(outcome);
         Profile profile = profileOf(call, program.calls().size(), outcome.trace());

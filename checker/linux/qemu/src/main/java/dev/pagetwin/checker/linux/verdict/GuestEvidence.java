@@ -32,7 +32,7 @@ public sealed interface GuestEvidence extends Evidence {
 
         @Override
         public TestResult addDetails(TestResult result) {
-            return result.withSignature("boot: " + crash.title()).withDetail(crash.explanation());
+            return result.withSignature("boot: " + crash.title()).withDetail(crash.rationaleAndDetail());
         }
     }
 

@@ -79,7 +79,7 @@ public sealed interface ProgramEvidence extends Evidence {
         public TestResult addDetails(TestResult result) {
             Failure failure = problem.failure();
             return result.withSignature(signature())
-                    .withDetail(failure == null || runs.mustWithhold(problem) ? "" : failure.explanation());
+                    .withDetail(failure == null || runs.mustWithhold(problem) ? "" : failure.rationaleAndDetail());
         }
     }
 

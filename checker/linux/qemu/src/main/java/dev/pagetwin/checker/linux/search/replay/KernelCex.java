@@ -129,7 +129,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         if (mismatch != null) {
             lines.add("value     " + printMismatch(mismatch));
         }
-        failure.fullDetail().lines().forEach(line -> lines.add("| " + line));
+        failure.detailWithRaceStacks().lines().forEach(line -> lines.add("| " + line));
         return String.join("\n", lines) + "\n";
     }
 

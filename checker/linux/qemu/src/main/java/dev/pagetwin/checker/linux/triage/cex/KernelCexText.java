@@ -67,7 +67,7 @@ public final class KernelCexText {
         // A CHANGE only says that the patched kernel behaves differently, so it is not headed "FAIL".
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : heading, failure.text()));
         failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
-        failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+        failure.detailWithRaceStacks().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(legendLines(program));
         lines.addAll(securityAdvice(failure));
         lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
