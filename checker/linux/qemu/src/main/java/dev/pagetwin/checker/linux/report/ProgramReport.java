@@ -58,7 +58,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
      * @param file the file that has the {@link #completeOutput}, or null
      */
     public List<String> detail(@Nullable Path file) {
-        boolean withheld = withholdsAny();
+        boolean withheld = mustWithholdOutput();
         List<String> output = outputLines(judgement.run());
         List<String> kernelLog = kernelLogLines();
         List<String> lines = new ArrayList<>();
@@ -81,7 +81,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
 
     /** Whether the {@link #detail} leaves out some of the output. */
     public boolean isAbridged() {
-        return withholdsAny() || hasLongOutput() || kernelLogLines().size() > LOG_LINES_SHOWN;
+        return mustWithholdOutput() || hasLongOutput() || kernelLogLines().size() > LOG_LINES_SHOWN;
     }
 
     private boolean hasLongOutput() {
@@ -105,7 +105,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             return List.of(heading + "; no output");
         }
         List<String> lines = new ArrayList<>(List.of(heading + "; its output differs"));
-        if (!withholdsAny()) {
+        if (!mustWithholdOutput()) {
             lines.addAll(excerpt(differingOutputOfBase()));
         }
         return lines;
@@ -207,7 +207,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     /** Whether one of the problems may be a security bug, so that the output must stay private. */
-    public boolean withholdsAny() {
+    public boolean mustWithholdOutput() {
         return judgement.problems().stream().anyMatch(judgement::mustWithhold);
     }
 }

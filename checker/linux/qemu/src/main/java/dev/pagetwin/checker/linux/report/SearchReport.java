@@ -69,13 +69,13 @@ public record SearchReport(
         noteStrategies(summary);
         noteStates(summary, transitions, stateCount);
         if (corpus.kernels().hasChangedCode()) {
-            transitionNotes.describePatchTransitions();
+            transitionNotes.notePatchTransitions();
         }
         if (isExplore()) {
             noteLimitsOfExplore(summary);
         }
-        transitionNotes.describePartialTests();
-        transitionNotes.describeFailures(areAllFailuresKnown);
+        transitionNotes.notePartialTests();
+        transitionNotes.noteFailures(areAllFailuresKnown);
         noteFollowUps(summary);
 
         // Each start state has a value for each property, such as the folio's size. Note the values that went untested.
@@ -89,7 +89,7 @@ public record SearchReport(
         if (comparison == null) {
             summary.note(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
-            transitionNotes.describeUnreportedDifferences(comparison);
+            transitionNotes.noteUnreportedDifferences(comparison);
         }
         summary.addSearch(
                 dataForJsonAndHtml(transitions, stateCount, changes),

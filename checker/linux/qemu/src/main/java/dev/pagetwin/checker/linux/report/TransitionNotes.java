@@ -34,7 +34,7 @@ final class TransitionNotes {
      * Notes how many transitions ran the patch, and how many changed branches ran. A transition is "compared in full"
      * if it has run on both kernels, and everything observable was compared.
      */
-    void describePatchTransitions() {
+    void notePatchTransitions() {
         List<Transition> patchTransitions =
                 transitions.stream().filter(Transition::ranPatch).toList();
         long paths = countPaths(patchTransitions.stream());
@@ -73,7 +73,7 @@ final class TransitionNotes {
      *
      * @param areAllFailuresKnown whether each failure also occurs on the base, or is on a list of known bugs
      */
-    void describeFailures(boolean areAllFailuresKnown) {
+    void noteFailures(boolean areAllFailuresKnown) {
         // A failure is kept private if it may be a security bug.
         long withheld = countWithResult(transitions, Result.FAILED_PRIVATELY);
         long failed = withheld + countWithResult(transitions, Result.FAILED);
@@ -89,7 +89,7 @@ final class TransitionNotes {
     }
 
     /** Notes how many transitions were tested only in part. */
-    void describePartialTests() {
+    void notePartialTests() {
         long missedPatch = countWithResult(transitions, Result.MISSED_PATCH);
         noteLeftOut(summary, missedPatch, "read-backs after calls that did not run the patch");
         noteLeftOut(summary, countWithResult(transitions, Result.ABANDONED), "transitions that ended early");
@@ -101,7 +101,7 @@ final class TransitionNotes {
     }
 
     /** Notes how many transitions differ from the base, but are not reported as changes of behaviour, and why. */
-    void describeUnreportedDifferences(Comparison confirmedDifferences) {
+    void noteUnreportedDifferences(Comparison confirmedDifferences) {
         int timingDependent = confirmedDifferences.noisyTransitions();
         noteLeftOut(
                 summary,

@@ -153,7 +153,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
      * reveal a security bug goes to a private directory. Returns null if no file is needed, or the write fails.
      */
     private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
-        boolean withheld = report.withholdsAny();
+        boolean withheld = report.mustWithholdOutput();
         Path file = report.logFile(
                 withheld ? run.target().privateDirectory() : run.context().out());
         boolean isWritten = report.isAbridged() && run.failureReporter().write(file, report.completeOutput(), withheld);

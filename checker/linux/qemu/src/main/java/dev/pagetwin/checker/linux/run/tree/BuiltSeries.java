@@ -64,7 +64,7 @@ record BuiltSeries(
                         changes,
                         build,
                         target.setup().toolchain(),
-                        target.request().setNames()));
+                        target.request().settingsAndBootParameters()));
     }
 
     /**

@@ -90,7 +90,7 @@ record KernelPair(
      * Runs a command on the patched kernel, and returns the coverage and the test results. {@link Blame} adds to each
      * new failure the changed code that probably causes it.
      */
-    SeriesResults runAndBlame(Consumer<KernelRun> command) {
+    SeriesResults runAndExplainFailures(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
         if (run == null) {
             // The kernel has failed at boot, or while its features were detected.
@@ -144,7 +144,7 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #runAndBlame}, but in a further session, for which the patched kernel boots again. The base stays.
+     * Like {@link #runAndExplainFailures}, but in a further session, for which the patched kernel boots again. The base stays.
      *
      * @param earlier the results of the earlier sessions
      * @param command receives the new pair, and the run on it
@@ -153,7 +153,7 @@ record KernelPair(
         try (Guests guests = new Guests()) {
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
             KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
-            return pair.runAndBlame(run -> {
+            return pair.runAndExplainFailures(run -> {
                 // Pass on the failures of the base that the earlier sessions have found.
                 run.judge().learnFromEarlierSearches(earlier.baseFailures());
                 command.accept(pair, run);
@@ -180,7 +180,7 @@ record KernelPair(
     }
 
     /** What the user's tests need to know of these kernels. */
-    UserTests.TreeContext forUserTests(KernelRun run) {
+    UserTests.TreeContext treeContext(KernelRun run) {
         return new UserTests.TreeContext(session.kernels(), coverage, run.ranOnBase());
     }
 }

@@ -62,7 +62,7 @@ final class LinuxRun {
     KernelReport check(UserTests tests) {
         if (!hasSeries()) {
             return runWithoutSeries(
-                    run -> tests.runThenSearch(run, forUserTests(run), () -> searchWithoutSeries(run)),
+                    run -> tests.runThenSearch(run, treeContextWithoutSeries(run), () -> searchWithoutSeries(run)),
                     DEFAULT_PASS_MESSAGE);
         }
         PatchCoverage coverage = readCoverage();
@@ -77,7 +77,7 @@ final class LinuxRun {
     /** Runs the user's tests, and nothing else. */
     KernelReport run(UserTests tests) {
         if (!hasSeries()) {
-            return runWithoutSeries(run -> tests.run(run, forUserTests(run), /* progressShare= */ 1), UserTests.PASSED);
+            return runWithoutSeries(run -> tests.run(run, treeContextWithoutSeries(run), /* progressShare= */ 1), UserTests.PASSED);
         }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
         return testOnce(pair, run -> {
@@ -85,7 +85,7 @@ final class LinuxRun {
             // user's tests should count as coverage, so reset the coverage to that of the boot.
             BitSet coverageOfBoot = run.runner().vm().bootTrace().coverage();
             run.runner().coverage().and(coverageOfBoot);
-            tests.run(run, pair.forUserTests(run), /* progressShare= */ 1);
+            tests.run(run, pair.treeContext(run), /* progressShare= */ 1);
             // What the tests ran on the base counts towards the coverage of the deleted lines.
             run.countBaseCoverage();
         });
@@ -138,7 +138,7 @@ final class LinuxRun {
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
-        SeriesResults results = pair.runAndBlame(command);
+        SeriesResults results = pair.runAndExplainFailures(command);
         // Only the base has the deleted lines. Cover them by running a sample of the command's programs there.
         results = coverageStage.runSamplesOnBase(results);
         results = results.plusTests(modelFailures);
@@ -171,7 +171,7 @@ final class LinuxRun {
     }
 
     /** Tells the user's tests about the kernel that they run on, for a tree without patches. */
-    private UserTests.TreeContext forUserTests(KernelRun run) {
+    private UserTests.TreeContext treeContextWithoutSeries(KernelRun run) {
         return new UserTests.TreeContext(kernels, /* coverage= */ null, run.ranOnBase());
     }
 }

@@ -67,7 +67,7 @@ public record LinuxTarget(
         }
 
         /** The file paths of {@code --set}, and the parameters of {@code --append}. */
-        List<String> setNames() {
+        List<String> settingsAndBootParameters() {
             return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+")))
                     .toList();
         }

@@ -21,7 +21,7 @@ import java.util.List;
 record LockdepTests(UserTests userTests, SeriesResults earlier, KernelSummary summary) {
     /** Tests the patched kernel of a pair. The base, which is the kernel without the patches, tells old bugs apart. */
     void runOn(KernelPair pair, KernelRun run) {
-        userTests.runThenSearch(run, pair.forUserTests(run), () -> checkLockOrderAndSearch(pair, run));
+        userTests.runThenSearch(run, pair.treeContext(run), () -> checkLockOrderAndSearch(pair, run));
     }
 
     private void checkLockOrderAndSearch(KernelPair pair, KernelRun run) {

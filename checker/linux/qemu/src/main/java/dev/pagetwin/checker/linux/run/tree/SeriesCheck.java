@@ -74,7 +74,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         Budgets budgets = planBudgets(pair, lockdep);
 
         KernelPair firstPair = pair.withBudget(budgets.forFirstSearch());
-        SeriesResults results = firstPair.runAndBlame(run -> runFirstSearch(firstPair, run, tests, budgets));
+        SeriesResults results = firstPair.runAndExplainFailures(run -> runFirstSearch(firstPair, run, tests, budgets));
 
         results = coverageStage.runSamplesOnBase(results);
         results = coverageStage.searchDeletedLines(results, budgets);
@@ -107,7 +107,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         }
         tests.runThenSearch(
                 run,
-                pair.forUserTests(run),
+                pair.treeContext(run),
                 () -> pair.search(
                         run,
                         budgets.indexingOfFirstSearch(),
