@@ -15,12 +15,12 @@ import java.util.Set;
  * only tells whether the code around each deletion ran. The deleted lines themselves must be run on the <em>base</em>,
  * the kernel without the series.
  *
- * <ol>
- *   <li>The series is reversed, so that its deleted lines become added lines of the base, which a {@link PatchCoverage}
- *       can measure.
- *   <li>{@link #run} runs test programs on the base, until those lines have run.
- *   <li>{@link #mergeInto} puts the result into the report of the patched kernel.
- * </ol>
+ * <p>{@link PatchCoverage} measures added lines. So it is given the reversed series, which leads from the patched
+ * kernel to the base. If a hunk deletes {@code flush(page);}, then the reversed hunk adds that line, and its coverage
+ * tells whether the line ran on the base.
+ *
+ * <p>First {@link #run} runs test programs on the base, until the deleted lines have run. Then {@link #mergeInto} puts
+ * the result into the report of the patched kernel.
  */
 public final class DeletedLines {
     /** The coverage of the reversed series, on the base. */
@@ -40,42 +40,38 @@ public final class DeletedLines {
      */
     public DeletedLines(PatchCoverage patched, PatchCoverage reversedSeries) {
         this.reversedSeries = reversedSeries;
-        // Only the lines matter here, and not whether they ran, so an empty set of executed instructions is passed.
         // Both lists have the same hunks in the same order.
-        List<HunkCoverage> patchedHunks = patched.measureLinesOnly(new BitSet()).hunks();
-        List<HunkCoverage> reversedHunks =
-                reversedSeries.measureLinesOnly(new BitSet()).hunks();
+        List<HunkCoverage> patchedHunks = patched.hunksBeforeTests();
+        List<HunkCoverage> baseHunks = reversedSeries.hunksBeforeTests();
         for (int i = 0; i < patchedHunks.size(); i++) {
             // If a hunk only rewrites lines, it is enough to measure the new lines in the patched kernel.
-            if (losesCode(reversedHunks.get(i), patchedHunks.get(i))) {
-                requiredLines.addAll(reversedHunks.get(i).lines().stream()
-                        // Skip the lines of a function that the series removes. The deleted calls to it are measured.
-                        .filter(patched::hasFunctionOf)
-                        .map(ChangedLine::sourceLine)
-                        .toList());
+            if (!losesCode(baseHunks.get(i), patchedHunks.get(i))) {
+                continue;
+            }
+            for (ChangedLine line : baseHunks.get(i).lines()) {
+                // Skip the lines of a function that the series removes. The deleted calls to it are measured.
+                if (patched.hasFunctionOf(line)) {
+                    requiredLines.add(line.sourceLine());
+                }
             }
         }
     }
 
     /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
-    private static boolean losesCode(HunkCoverage reversedHunk, HunkCoverage hunk) {
-        // If the reversed hunk only deletes, then the hunk itself only adds.
-        boolean onlyAdds = reversedHunk.onlyDeletes();
-        boolean hasLessCodeAfterwards =
-                hunk.onlyDeletes() || reversedHunk.lines().size() > hunk.lines().size();
-        return !onlyAdds && hasLessCodeAfterwards;
+    private static boolean losesCode(HunkCoverage inBase, HunkCoverage inPatched) {
+        boolean hasLessCodeAfterwards = inPatched.onlyDeletes()
+                || inBase.lines().size() > inPatched.lines().size();
+        return hasCodeInBase(inBase) && hasLessCodeAfterwards;
     }
 
-    /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
-    public BitSet instructionsNotRun(BitSet executed) {
-        return requiredLines.isEmpty() ? new BitSet() : instructionsNotRunIn(reversedSeries.measure(executed));
+    /** False if the series only adds code in this hunk, so that the reversed hunk only deletes. */
+    private static boolean hasCodeInBase(HunkCoverage inBase) {
+        return !inBase.onlyDeletes();
     }
 
-    /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
-    private BitSet instructionsNotRunIn(CoverageReport ofBase) {
-        return reversedSeries.instructions(ofBase.lines().stream()
-                .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.sourceLine()))
-                .toList());
+    /** Whether no deleted line counts towards the coverage. */
+    public boolean isEmpty() {
+        return requiredLines.isEmpty();
     }
 
     /** The unpatched kernel. Each method adds the instructions that ran to {@code executed}. */
@@ -95,9 +91,10 @@ public final class DeletedLines {
             return;
         }
         base.boot(executed);
-        // measureLinesOnly() does not drop the lines that no test can reach, as measure() does. But measure() takes
-        // longer than running the first few programs, and those usually run all the lines anyway.
-        BitSet missed = instructionsNotRunIn(reversedSeries.measureLinesOnly(executed));
+        // The quick measurement also asks for lines that no test can reach. The full one takes longer than the first
+        // few programs, and those usually run all the lines anyway.
+        CoverageReport quickReport = reversedSeries.measureLinesOnly(executed);
+        BitSet missed = instructionsNotRunIn(quickReport);
         for (int i = 0; i < programs.size(); i++) {
             if (missed.isEmpty() || context.stop().shouldStop()) {
                 break;
@@ -112,9 +109,22 @@ public final class DeletedLines {
         interrupted = context.stop().shouldStop() && !missed.isEmpty();
     }
 
+    /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
+    public BitSet instructionsNotRun(BitSet executed) {
+        return requiredLines.isEmpty() ? new BitSet() : instructionsNotRunIn(reversedSeries.measure(executed));
+    }
+
+    /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
+    private BitSet instructionsNotRunIn(CoverageReport ofBase) {
+        return reversedSeries.instructions(ofBase.lines().stream()
+                .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.sourceLine()))
+                .toList());
+    }
+
     /**
-     * Returns the patched kernel's report, with the deleted lines in place of the code around them. If the user has
-     * interrupted {@link #run}, the report is unchanged.
+     * Returns the patched kernel's report, with the deleted lines added. So far, that report has one line for a hunk
+     * that only deletes, which stands for the code around the deletion. The deleted lines replace that line. If the
+     * user has interrupted {@link #run}, the report is unchanged.
      *
      * @param executed the instructions that the base has run
      */
@@ -125,22 +135,21 @@ public final class DeletedLines {
         CoverageReport ofBase = reversedSeries.measure(executed);
         List<HunkCoverage> hunks = new ArrayList<>();
         for (int i = 0; i < report.hunks().size(); i++) {
-            HunkCoverage hunk = report.hunks().get(i);
-            HunkCoverage reversedHunk = ofBase.hunks().get(i);
-            // If the reversed hunk only deletes, the series' hunk only adds, and has no deleted lines.
-            hunks.add(reversedHunk.onlyDeletes() ? hunk : hunk.withDeleted(countedAsDeleted(reversedHunk.lines())));
+            HunkCoverage inPatched = report.hunks().get(i);
+            HunkCoverage inBase = ofBase.hunks().get(i);
+            hunks.add(hasCodeInBase(inBase) ? inPatched.withDeleted(requiredAsDeleted(inBase.lines())) : inPatched);
         }
         // A gap is a group of lines that never ran for the same cause.
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {
             gaps.add(new Gap(
-                    countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
+                    requiredAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
         }
         return report.withHunks(hunks, gaps);
     }
 
     /** Filters lines of the base down to the {@link #requiredLines}, and marks them as deleted. */
-    private List<ChangedLine> countedAsDeleted(List<ChangedLine> lines) {
+    private List<ChangedLine> requiredAsDeleted(List<ChangedLine> lines) {
         return lines.stream()
                 .filter(line -> requiredLines.contains(line.sourceLine()))
                 .map(ChangedLine::asDeleted)
@@ -160,10 +169,5 @@ public final class DeletedLines {
     private static ChangedLine markUntestedWithoutBase(ChangedLine line) {
         boolean ranInFunction = line.ran() && !line.function().isEmpty();
         return ranInFunction ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
-    }
-
-    /** Whether no deleted line counts towards the coverage. */
-    public boolean isEmpty() {
-        return requiredLines.isEmpty();
     }
 }

@@ -27,7 +27,7 @@ record DeletionProbes(SourceFile before, SourceFile after, Probes probes) {
         boolean deletesAssembly =
                 after.path().endsWith(".S") && deleted.stream().anyMatch(unit -> unit.is(Unit.Kind.STATEMENT));
         if (deletesAssembly || isInsideCode(hunk.newFirst())) {
-            return probes.nearby().probeOfCodeAround(after, hunk.newFirst());
+            return probes.probeOfCodeAround(after, hunk.newFirst());
         }
         // A deleted definition leaves something to test only if its name is still in use.
         return Probe.union(

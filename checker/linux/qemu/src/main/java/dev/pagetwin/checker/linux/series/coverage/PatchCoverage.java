@@ -7,8 +7,7 @@ import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.ProbedLine;
 import dev.pagetwin.checker.linux.series.coverage.binary.LineTable;
-import dev.pagetwin.checker.linux.series.coverage.knob.Knob;
-import dev.pagetwin.checker.linux.series.coverage.knob.KnobDeclaration;
+import dev.pagetwin.checker.linux.series.coverage.knob.KnobUse;
 import dev.pagetwin.checker.linux.series.coverage.knob.Knobs;
 import dev.pagetwin.checker.linux.series.coverage.source.PatchedTree;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
@@ -49,9 +48,7 @@ public final class PatchCoverage {
     private final CompiledCode compiledCode;
     private final Probes probes;
     /** The <em>knobs</em> are the run-time settings that the series adds, such as sysctls. */
-    private final List<Knob> knobs;
-    /** What the test run sets: the files that it writes in sysfs and the like, and its kernel parameters. */
-    private final List<String> settings;
+    private final KnobUse knobUse;
     /** See {@link #changesCode()}. */
     private boolean changesCode;
 
@@ -61,8 +58,7 @@ public final class PatchCoverage {
         this.table = table;
         this.compiledCode = compiledCode;
         this.probes = new Probes(compiledCode, tree);
-        this.settings = List.copyOf(settings);
-        this.knobs = Knobs.addedBy(series, tree, compiledCode::isCompiled);
+        this.knobUse = new KnobUse(Knobs.addedBy(series, tree, compiledCode::isCompiled), List.copyOf(settings));
     }
 
     /**
@@ -109,7 +105,7 @@ public final class PatchCoverage {
         Set<String> names = new TreeSet<>();
         for (HunkProbes hunk : hunks) {
             if (hunk.isInCOrAssembly()) {
-                for (HunkProbes.ProbedLine probed : hunk.lines()) {
+                for (ProbedLine probed : hunk.lines()) {
                     tree.functionAt(hunk.path(), probed.line()).ifPresent(function -> names.add(function.name()));
                 }
             }
@@ -181,6 +177,29 @@ public final class PatchCoverage {
         return conditions.branches(stacks);
     }
 
+    /** Returns each hunk with the lines that count in it, as they are before any test has run. */
+    List<HunkCoverage> hunksBeforeTests() {
+        return measureLinesOnly(new BitSet()).hunks();
+    }
+
+    /**
+     * Returns the status of each line, given the instructions that ran. The report also has the <em>gaps</em>: groups
+     * of lines that did not run for the same cause. A line that no test can reach is marked as exempt.
+     */
+    public CoverageReport measure(BitSet executed) {
+        GapFinder gapFinder = new GapFinder(tree, table, executed, knobUse.unsetKnobs());
+        Reachability reachability = new Reachability(tree, table, compiledCode, executed, knobUse::countsAsUsed);
+        Exemptions exemptions = new Exemptions(tree, hunks, reachability);
+        List<HunkCoverage> measured = new ArrayList<>();
+        for (HunkCoverage hunk : measureLinesOnly(executed).hunks()) {
+            // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
+            // is off. So a line that depends on an unset knob is marked as not run.
+            HunkCoverage corrected = hunk.mapLines(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
+            measured.add(corrected.mapLines(exemptions::exemptIfUnreachable));
+        }
+        return new CoverageReport(measured, gapFinder.gaps(measured), knobUse.newKnobs());
+    }
+
     /**
      * Returns the status of each line, given the instructions that ran. Faster than {@link #measure}, since it neither
      * explains nor exempts the lines that did not run.
@@ -193,7 +212,7 @@ public final class PatchCoverage {
                     .toList();
             measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.onlyDeletes()));
         }
-        return new CoverageReport(measured, /* gaps= */ List.of(), knobs);
+        return new CoverageReport(measured, /* gaps= */ List.of(), knobUse.newKnobs());
     }
 
     /** Returns the status of one changed line, given the instructions that ran. */
@@ -216,40 +235,6 @@ public final class PatchCoverage {
             return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
         }
         return probed.probe().whyNoInstructions();
-    }
-
-    /**
-     * Returns the status of each line, given the instructions that ran. The report also has the <em>gaps</em>: groups
-     * of lines that did not run for the same cause.
-     */
-    public CoverageReport measure(BitSet executed) {
-        GapFinder gapFinder = new GapFinder(tree, table, executed, unsetKnobs());
-        Reachability reachability = new Reachability(tree, table, compiledCode, executed, this::isUsedByRun);
-        Exemptions exemptions = new Exemptions(tree, hunks, reachability);
-        List<HunkCoverage> measured = new ArrayList<>();
-        for (HunkCoverage hunk : measureLinesOnly(executed).hunks()) {
-            // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
-            // is off. So a line that depends on an unset knob is marked as not run.
-            HunkCoverage corrected = hunk.mapLines(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
-            measured.add(corrected.mapLines(exemptions::exemptIfUnreachable));
-        }
-        return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
-    }
-
-    /** The new knobs that the run does not set. */
-    private List<Knob> unsetKnobs() {
-        return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
-    }
-
-    /**
-     * Whether the test run counts as using a setting, such as a sysfs file or a sysctl. Code that only an unused
-     * setting can reach is exempt. A writable knob always counts as used: the series adds it and the user could set it,
-     * so its code must be tested.
-     */
-    private boolean isUsedByRun(KnobDeclaration setting) {
-        List<String> writableKnobs =
-                knobs.stream().filter(Knob::writable).map(Knob::name).toList();
-        return Knob.isAmong(setting.name(), settings) || Knob.isAmong(setting.name(), writableKnobs);
     }
 
     /**

@@ -137,8 +137,13 @@ final class Probes {
         return definitionUses.probeOfUses(file, definition, this);
     }
 
-    /** Returns the search for code that can stand in for a line without instructions. */
-    NearbyProbes nearby() {
-        return new NearbyProbes(this, code);
+    /** Returns the probe for a line that the compiler has merged into nearby code, such as its condition. */
+    Probe probeOfFoldedLine(SourceFile file, int line) {
+        return new FoldedLineProbes(this, code, file).probeOf(line);
+    }
+
+    /** Returns the probe for code that was deleted just before a line, or for a goto label on that line. */
+    Probe probeOfCodeAround(SourceFile file, int line) {
+        return new NearbyProbes(this, code, file).probeBefore(line);
     }
 }

@@ -14,12 +14,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Parses a kernel's line table from the output of {@code readelf --debug-dump=decodedline}, for {@link LineTable}. The
@@ -34,8 +33,8 @@ import java.util.TreeSet;
  * </pre>
  *
  * <p>A row maps a line number to an address. A row has only the base name of its file, so the full path is taken from
- * the last heading. But readelf prints no heading at the start of a sequence, as in the row for rmap.c above. We
- * collect such rows until the compilation unit ends, and then guess their path from their base name.
+ * the last heading. But readelf prints no heading at the start of a sequence, as in the row for rmap.c above. {@link
+ * RowsWithoutHeading} collects such rows, and guesses their path.
  *
  * <p>A parsed row is stored as one {@code long}, into which {@link LineTable#packRow} packs the line number and the
  * address.
@@ -63,22 +62,15 @@ final class LineDump {
     private final Map<String, List<Long>> rowsByPath = new HashMap<>();
     /** A cache from the text of a heading to its path. */
     private final Map<String, String> pathByHeading = new HashMap<>();
-    /** The paths of the headings in the current unit. */
-    private final Set<String> headings = new HashSet<>();
-
-    /** The current unit's rows that have no heading. */
-    private final List<Long> rowsWithoutHeading = new ArrayList<>();
 
     /** The addresses at which statements start; collected only if {@link #needsInlinedCalls}. */
     private final SortedSet<Long> statementAddresses = new TreeSet<>();
 
-    /** The file name in the {@link #rowsWithoutHeading}, with a slash put in front, such as {@code /rmap.c}. */
-    private String nameWithoutHeading = "";
-    /** The path of the current compilation unit. */
-    private String compilationUnit = "";
+    /** The current compilation unit's rows whose path is not known yet. */
+    private RowsWithoutHeading withoutHeading = new RowsWithoutHeading("");
 
-    /** The list that takes the next row: the rows of the last heading's file, or {@link #rowsWithoutHeading}. */
-    private List<Long> currentRows = rowsWithoutHeading;
+    /** The rows of the file in the last heading; null if the current sequence has had no heading yet. */
+    private @Nullable List<Long> rowsUnderHeading;
 
     private LineDump(Build build, boolean needsInlinedCalls) {
         this.needsInlinedCalls = needsInlinedCalls;
@@ -95,15 +87,7 @@ final class LineDump {
         LineDump dump = new LineDump(build, /* needsInlinedCalls= */ isClang);
         Path text = Files.createTempFile(build.directory(), "dump", /* suffix= */ null);
         try {
-            // The output is large, so a shell sends it to a file. The script's $0 is that file, and "$@" is readelf.
-            List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", text.toString()));
-            command.addAll(tools.command(
-                    build.directory(),
-                    "readelf",
-                    "-W",
-                    "--debug-dump=decodedline",
-                    build.vmlinux().toString()));
-            new Subprocess(command).run(build.directory(), TIME_LIMIT).outputOrThrow(tools.prefix() + "readelf: ");
+            runReadelf(build, tools, text);
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
                 reader.lines().forEach(dump::parseLine);
             }
@@ -111,34 +95,32 @@ final class LineDump {
             Files.delete(text);
         }
         dump.endCompilationUnit();
-        // Add the rows for inlined calls, which clang omits. With gcc, statementAddresses is empty, and nothing is
-        // added.
-        new Addr2Line(build, tools).inlinedCalls(dump.statementAddresses).forEach(dump::addRows);
-        // Drop the files without rows, and the files outside the tree, whose paths are still absolute.
-        dump.rowsByPath
-                .entrySet()
-                .removeIf(
-                        file -> file.getKey().startsWith("/") || file.getValue().isEmpty());
-        if (dump.rowsByPath.isEmpty()) {
-            throw new SetupException(build.vmlinux() + ": found no line table for the files in " + build.sourceRoot());
-        }
-        return dump.rowsByPath;
+        dump.addRowsOfInlinedCalls(tools);
+        return dump.rowsOfFilesInTree();
     }
 
-    private void addRows(SourceLine line, List<Long> addresses) {
-        addresses.forEach(address -> rowsOf(line.path()).add(LineTable.packRow(line.number(), address)));
+    private static void runReadelf(Build build, Toolchain tools, Path output) throws IOException {
+        // The output is large, so a shell sends it to a file. The script's $0 is that file, and "$@" is readelf.
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", output.toString()));
+        command.addAll(tools.command(
+                build.directory(),
+                "readelf",
+                "-W",
+                "--debug-dump=decodedline",
+                build.vmlinux().toString()));
+        new Subprocess(command).run(build.directory(), TIME_LIMIT).outputOrThrow(tools.prefix() + "readelf: ");
     }
 
     /** Parses one line of the output. */
     private void parseLine(String line) {
         if (line.startsWith(UNIT_HEADING)) {
             endCompilationUnit();
-            compilationUnit = pathInHeading(line.substring(UNIT_HEADING.length()));
+            withoutHeading = new RowsWithoutHeading(pathInHeading(line.substring(UNIT_HEADING.length())));
         } else if (line.endsWith(":") || line.endsWith(":[++]")) {
             // A heading. readelf appends [++] to some.
             String path = pathByHeading.computeIfAbsent(line, this::pathInHeading);
-            headings.add(path);
-            currentRows = rowsOf(path);
+            withoutHeading.noteHeading(path);
+            rowsUnderHeading = rowsOf(path);
         } else {
             parseRow(line);
         }
@@ -154,7 +136,7 @@ final class LineDump {
         int addressColumn = startsStatement ? line.lastIndexOf(KERNEL_ADDRESS) : NOT_FOUND;
         if (addressColumn == NOT_FOUND && line.contains(END_OF_SEQUENCE)) {
             // The next sequence starts without a heading.
-            currentRows = rowsWithoutHeading;
+            rowsUnderHeading = null;
         } else if (addressColumn > 0) {
             addStatementRow(line, addressColumn);
         }
@@ -167,40 +149,43 @@ final class LineDump {
         int digitsStart = addressColumn + " 0x".length();
         int digitsEnd = line.indexOf(' ', addressColumn + 1);
         long address = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
-        currentRows.add(LineTable.packRow(number, address));
+        long row = LineTable.packRow(number, address);
+        if (rowsUnderHeading != null) {
+            rowsUnderHeading.add(row);
+        } else {
+            String baseName = line.substring(0, line.indexOf(' '));
+            withoutHeading.add(baseName, row);
+        }
         if (needsInlinedCalls) {
             statementAddresses.add(address);
         }
-        if (currentRows == rowsWithoutHeading) {
-            nameWithoutHeading = "/" + line.substring(0, line.indexOf(' '));
-        }
     }
 
-    /** Finishes a compilation unit, and resets the state for the next. */
+    /** Files the unit's rows without a heading under their guessed path. If there is no guess, they are dropped. */
     private void endCompilationUnit() {
-        if (!rowsWithoutHeading.isEmpty()) {
-            assignRowsWithoutHeading();
-        }
-        rowsWithoutHeading.clear();
-        headings.clear();
-        currentRows = rowsWithoutHeading;
+        withoutHeading.guessPath(build).ifPresent(path -> rowsOf(path).addAll(withoutHeading.rows()));
+        rowsUnderHeading = null;
     }
 
-    /**
-     * Finds the file that the rows without a heading belong to, by its base name. Three sets are searched in turn: the
-     * compilation unit's own file, the files in its headings, and all sources of the kernel. The first set with exactly
-     * one match decides. If there is no such set, the rows are dropped.
-     */
-    private void assignRowsWithoutHeading() {
-        for (Set<String> candidates : List.of(Set.of(compilationUnit), headings, build.inputs())) {
-            List<String> matches = candidates.stream()
-                    .filter(path -> ("/" + path).endsWith(nameWithoutHeading))
-                    .toList();
-            if (matches.size() == 1) {
-                rowsOf(matches.get(0)).addAll(rowsWithoutHeading);
-                return;
-            }
+    /** Adds the rows that clang omits. With gcc, {@link #statementAddresses} is empty, and nothing is added. */
+    private void addRowsOfInlinedCalls(Toolchain tools) {
+        new Addr2Line(build, tools).inlinedCalls(statementAddresses).forEach(this::addRows);
+    }
+
+    private void addRows(SourceLine line, List<Long> addresses) {
+        addresses.forEach(address -> rowsOf(line.path()).add(LineTable.packRow(line.number(), address)));
+    }
+
+    /** Drops the files without rows, and the files outside the tree, whose paths are still absolute. */
+    private Map<String, List<Long>> rowsOfFilesInTree() {
+        rowsByPath
+                .entrySet()
+                .removeIf(
+                        file -> file.getKey().startsWith("/") || file.getValue().isEmpty());
+        if (rowsByPath.isEmpty()) {
+            throw new SetupException(build.vmlinux() + ": found no line table for the files in " + build.sourceRoot());
         }
+        return rowsByPath;
     }
 
     private List<Long> rowsOf(String path) {

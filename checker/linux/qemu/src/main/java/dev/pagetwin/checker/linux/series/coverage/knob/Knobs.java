@@ -45,11 +45,11 @@ public final class Knobs {
             + "(?<![\\w-])"; // the object's name must not be the end of a longer name
 
     private final PatchedTree tree;
-    private final KnobState knobState;
+    private final KnobState stateFinder;
 
-    private Knobs(PatchedTree tree, KnobState knobState) {
+    private Knobs(PatchedTree tree, KnobState stateFinder) {
         this.tree = tree;
-        this.knobState = knobState;
+        this.stateFinder = stateFinder;
     }
 
     /** Finds the new knobs. {@code isCompiled} tells whether a line of a file is compiled into the kernel. */
@@ -57,7 +57,7 @@ public final class Knobs {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
                 .toList();
-        Knobs knobs = new Knobs(tree, KnobState.of(tree, changes));
+        Knobs knobs = new Knobs(tree, new KnobState(NewCode.of(tree, changes)));
         // A knob that moves to another file is not new.
         Set<String> removed = knobs.removedBy(changes);
         List<Knob> added = new ArrayList<>();
@@ -101,7 +101,7 @@ public final class Knobs {
                 .filter(handler -> writable && maySetKnob(handler.name()))
                 .toList();
         String prefix = declaration.kind() == Kind.MODULE_PARAMETER ? moduleParameterPrefix(file) : "";
-        Set<String> state = writable ? knobState.findState(declaration, writers) : Set.of();
+        Set<String> state = writable ? stateFinder.findState(declaration, writers) : Set.of();
         Set<String> writerNames = writers.stream().map(SourceFunction::name).collect(Collectors.toSet());
         return new Knob(
                 declaration.kind(),

@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
+import java.util.List;
+
+/**
+ * Chooses the {@link Probe} for a <em>folded</em> line of the kernel: a line that the compiler has merged into nearby
+ * code, so that it has no instruction of its own. A probe is a set of instructions, and coverage asks whether one of
+ * them ran.
+ *
+ * <p>For example, {@code if (err) return;} may become a single branch instruction, which belongs to the {@code if}.
+ * That instruction is then the probe of the {@code return}. Such a probe shows only that the line may have run.
+ *
+ * <p>The file is read as a list of {@link Unit}s: statements, labels, braces, and the heads of branches and loops
+ * ({@code CONTROL}). A unit's depth is the number of blocks around it.
+ */
+record FoldedLineProbes(Probes probes, CompiledCode code, SourceFile file) {
+    /** Returns the nearby code that stands in for a line, or {@link Probe#OPTIMISED_AWAY} if there is no such code. */
+    Probe probeOf(int line) {
+        List<Unit> units = file.units();
+        int index = file.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst().orElse(units.size() - 1);
+        Unit target = units.get(index);
+        boolean isGotoLabel = target.is(Kind.LABEL) && !target.words().get(0).matches("case|default");
+        if (isGotoLabel) {
+            return probes.probeOfCodeAround(file, line);
+        }
+        boolean isStatementWithoutCall =
+                target.is(Kind.STATEMENT) && !target.words().contains("(");
+        boolean mayBeFolded = target.jumps() || isStatementWithoutCall;
+        return mayBeFolded ? probeOfGuardingCondition(index, line) : Probe.OPTIMISED_AWAY;
+    }
+
+    /**
+     * Walks back from a statement to the condition that guards it, and returns that condition's instructions. Gives up
+     * with {@link Probe#OPTIMISED_AWAY} if other code or a label lies between them.
+     */
+    private Probe probeOfGuardingCondition(int statementIndex, int line) {
+        List<Unit> units = file.units();
+        int statementDepth = units.get(statementIndex).depth();
+        // In "if (a) f(); else return;" the walk passes the "else", skips "f();", and ends at "if (a)".
+        boolean hasPassedElse = false;
+        for (int index = statementIndex - 1; index >= 0; index--) {
+            Unit unit = units.get(index);
+            // Empty for braces and the like, and if an #if could keep this unit and leave out the line.
+            Probe probe = code.standInCode(file, unit, line);
+            boolean isInEarlierBranch = hasPassedElse && unit.depth() >= statementDepth;
+            if (isInEarlierBranch) {
+                continue;
+            }
+            boolean isElse = unit.is(Kind.CONTROL) && unit.words().contains("else");
+            if (unit.is(Kind.CONTROL) && !isElse) {
+                return isRemovedCondition(index, probe, line) ? Probe.OPTIMISED_AWAY : probe;
+            }
+            if (probe.hasInstructions() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
+                break;
+            }
+            hasPassedElse |= isElse && unit.depth() < statementDepth;
+        }
+        return Probe.OPTIMISED_AWAY;
+    }
+
+    /**
+     * Whether the compiler has removed the condition at an index, as it does if the condition is constant. The line
+     * table may still list instructions for a removed condition. But each of them also belongs to a later line of the
+     * function, and so proves nothing about the condition.
+     *
+     * @param probe the instructions that the line table gives the condition
+     * @param line the line that the condition guards
+     */
+    private boolean isRemovedCondition(int index, Probe probe, int line) {
+        int lineAfterCondition = file.units().get(index).last() + 1;
+        int endOfFunction = file.functionAroundUnit(index).stream()
+                .mapToInt(Unit::last)
+                .max()
+                .orElse(line);
+        Probe laterLines = code.probeOfLines(file.path(), lineAfterCondition, endOfFunction);
+        return laterLines.instructions().containsAll(probe.instructions());
+    }
+}

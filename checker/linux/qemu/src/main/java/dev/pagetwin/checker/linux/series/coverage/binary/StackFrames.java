@@ -1,0 +1,131 @@
+package dev.pagetwin.checker.linux.series.coverage.binary;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.series.coverage.binary.Addr2Line.InlinePosition;
+import dev.pagetwin.checker.linux.series.coverage.binary.KernelSymbols.FunctionRange;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Adds source lines to the stack frames in a kernel's report, such as an oops. For example, the frame {@code
+ * unuse_pte+0x1c/0x2a0} becomes {@code unuse_pte+0x1c/0x2a0 mm/swapfile.c:2010}.
+ *
+ * <p>nm gives the address of the frame's function, and addr2line gives the <em>inline chain</em> of the frame's
+ * address. That is a list of source positions, from the innermost inlined function to the real function.
+ */
+public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
+    /**
+     * A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}.
+     *
+     * <p>The group {@code prefix} is {@code [ 1.5] pc : }. It has a timestamp and the name of a register, and both are
+     * optional. The group {@code frame} is {@code SYMBOL+OFFSET/SIZE}, where the size is optional. A marker such as
+     * {@code (P)} may follow.
+     */
+    private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>"
+            + "(?:\\[[^]\n]*])? *" // [ 1.5]
+            + "(?:(?<register>pc|lr) : )?)" // pc :
+            + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)" // unuse_pte
+            + "\\+0x(?<offset>\\p{XDigit}{1,8})" // +0x1c
+            + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)" // /0x2a0
+            + "(?: \\(\\w+\\))?$"); // (P)
+    /** The program counter in a register dump. The group captures its value, such as {@code unuse_pte+0x1c/0x2a0}. */
+    private static final Pattern PROGRAM_COUNTER = Pattern.compile("pc : (\\S+)");
+
+    /**
+     * Adds file and line to each frame of a report. Each inlined function gets an extra line in the report. A frame
+     * stays as it is if it does not identify exactly one function.
+     */
+    public String withSourceLines(String report) {
+        try {
+            Map<Integer, Long> addresses = frameAddresses(report);
+            Map<Long, List<InlinePosition>> chains = addr2Line.inlineChains(addresses.values());
+            StringBuilder annotated = new StringBuilder();
+            Matcher frame = FRAME.matcher(report);
+            while (frame.find()) {
+                Long address = addresses.get(frame.start());
+                List<InlinePosition> chain = address == null ? null : chains.get(address);
+                if (chain != null) {
+                    frame.appendReplacement(annotated, Matcher.quoteReplacement(annotate(frame, chain)));
+                }
+            }
+            return frame.appendTail(annotated).toString();
+        } catch (SetupException e) {
+            // The kernel's report is useful even without line numbers.
+            return report + "\nno line numbers: " + e.getMessage();
+        }
+    }
+
+    /**
+     * Returns the kernel address of each frame. The key is the position in the report's text at which the frame's line
+     * starts.
+     */
+    private Map<Integer, Long> frameAddresses(String report) {
+        Set<String> programCounters = PROGRAM_COUNTER
+                .matcher(report)
+                .results()
+                .map(match -> String.valueOf(match.group(1)))
+                .collect(Collectors.toSet());
+        Map<Integer, Long> addresses = new HashMap<>();
+        Matcher frame = FRAME.matcher(report);
+        while (frame.find()) {
+            List<FunctionRange> candidates = candidateFunctions(frame);
+            if (candidates.size() == 1) {
+                long address = candidates.get(0).address() + hex(frame, "offset");
+                // arm64 marks the program counter of an exception with (P).
+                boolean isProgramCounter = programCounters.contains(group(frame, "frame"))
+                        || frame.group().endsWith(" (P)");
+                // Any other frame is a return address. Step back to the call, which may be on an earlier line.
+                addresses.put(frame.start(), isProgramCounter ? address : address - A64.INSTRUCTION_BYTES);
+            }
+        }
+        return addresses;
+    }
+
+    /**
+     * Returns the functions that a frame may be in. If several functions have the frame's name, the size in the frame
+     * narrows them down.
+     */
+    private List<FunctionRange> candidateFunctions(Matcher frame) {
+        List<FunctionRange> named = symbols.named(group(frame, "symbol"));
+        if (named.size() < 2 || frame.group("size") == null) {
+            return named;
+        }
+        return named.stream()
+                .filter(symbol -> symbol.size() == hex(frame, "size"))
+                .toList();
+    }
+
+    /**
+     * Returns a frame with its file and line. A line for each inlined function is put above it, except for the frames
+     * in a register dump (pc and lr).
+     */
+    private static String annotate(Matcher frame, List<InlinePosition> chain) {
+        StringBuilder text = new StringBuilder();
+        if (frame.group("register") == null) {
+            List<InlinePosition> inlinedFunctions = chain.subList(0, chain.size() - 1);
+            for (InlinePosition position : inlinedFunctions) {
+                text.append(group(frame, "prefix") + position.function() + " " + position.line() + " [inline]\n");
+            }
+        }
+        return text + frame.group() + " " + outermostLine(chain);
+    }
+
+    /** Returns the line in the real function, outside all inlined functions. */
+    private static SourceLine outermostLine(List<InlinePosition> chain) {
+        return chain.get(chain.size() - 1).line();
+    }
+
+    /** Returns a named group that is known to have matched. */
+    private static String group(Matcher match, String name) {
+        return String.valueOf(match.group(name));
+    }
+
+    private static long hex(Matcher match, String name) {
+        return Long.parseUnsignedLong(group(match, name), 16);
+    }
+}
