@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.series.coverage.Stacks;
+import dev.pagetwin.checker.linux.series.coverage.SourceLookup;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -24,7 +24,7 @@ public interface BuiltTree {
     Build baseOrPatched();
 
     /** Maps the code addresses of the patched kernel to source files and lines. */
-    Stacks stacks();
+    SourceLookup sourceLookup();
 
     /** The paths of the files that the series changes, relative to the tree. */
     List<String> changedFiles();

@@ -161,7 +161,7 @@ public final class Debugger {
             Predicate<String> isMm = MM_SOURCES
                     .asMatchPredicate()
                     .and(UNINTERESTING_SOURCES.asMatchPredicate().negate());
-            files = tree.stacks().filesOfFunctions(functions).values().stream()
+            files = tree.sourceLookup().filesOfFunctions(functions).values().stream()
                     .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
                     .filter(file -> file.endsWith(".c"))
                     .distinct()

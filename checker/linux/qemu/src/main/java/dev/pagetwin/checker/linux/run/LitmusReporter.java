@@ -139,7 +139,7 @@ record LitmusReporter(
             Finding finding = bug.finding();
             UserTests.TreeContext tree = treeContext;
             RaceSourceLines sourceLines = new RaceSourceLines(
-                    run.runner(), tree == null ? null : tree.kernels().stacks());
+                    run.runner(), tree == null ? null : tree.kernels().sourceLookup());
             lines.addAll(KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index)));
         }
         if (triage.hasPossibleSecurityBug()) {

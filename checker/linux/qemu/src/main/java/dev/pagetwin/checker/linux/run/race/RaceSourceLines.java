@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.litmus.PreemptionPointFinder;
 import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.linux.series.coverage.Stacks;
+import dev.pagetwin.checker.linux.series.coverage.SourceLookup;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
@@ -17,9 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * program gives that point only as a <em>delay</em>: the number of instructions from the start of the call. So this
  * class runs the call again, records when it accesses shared memory, and looks up the accesses around the delay.
  *
- * @param stacks maps instructions to source lines; null for a kernel image, which has no debug information
+ * @param sourceLookup maps instructions to source lines; null for a kernel image, which has no debug information
  */
-public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
+public record RaceSourceLines(Runner runner, @Nullable SourceLookup sourceLookup) {
     /** The source lines before and after a preemption, if neither is known. */
     private static final List<String> UNKNOWN_LINES = List.of("", "");
 
@@ -31,7 +31,7 @@ public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
      * the preemption, and the first after it. An unknown line is the empty string.
      */
     public List<String> aroundPreemption(Program program, int index) {
-        Stacks sourceLines = stacks;
+        SourceLookup sourceLines = sourceLookup;
         if (sourceLines == null) {
             return UNKNOWN_LINES;
         }
@@ -58,8 +58,8 @@ public record RaceSourceLines(Runner runner, @Nullable Stacks stacks) {
     }
 
     /** The source line of the first of these instructions that is in mm or file system code; empty if there is none. */
-    private static String nearestInMm(Stacks stacks, List<Integer> accesses) {
-        return stacks.firstPlaceInMmOrFs(
+    private static String nearestInMm(SourceLookup sourceLookup, List<Integer> accesses) {
+        return sourceLookup.firstPlaceInMmOrFs(
                 accesses.stream().distinct().limit(MAX_ACCESSES_SEARCHED).toList());
     }
 }

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.Guests;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.series.coverage.Stacks;
+import dev.pagetwin.checker.linux.series.coverage.SourceLookup;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnprobedBase;
 import java.util.BitSet;
@@ -55,7 +55,7 @@ final class BaseKernel {
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
         BitSet deletedCode = reversed.addedInstructions();
         deletedCode.or(reversed.changedBranches(
-                new Stacks(build, kernels.target().setup().toolchain())));
+                new SourceLookup(build, kernels.target().setup().toolchain())));
         VmConfig vm = session.vm(build).withChangedCode(deletedCode);
         session.context().progress().at("booting the base", /* steps= */ 0, /* max= */ 0);
         Runner runner = guests.runner(vm);

@@ -172,8 +172,8 @@ final class Blame {
     /** Adds source files and lines to the kernel stacks of a failure. */
     private Finding withSourceLines(Finding finding) {
         Failure failure = finding.failure();
-        String detail = session.kernels().stacks().withSourceLines(failure.detail());
-        String raceStacks = session.kernels().stacks().withSourceLines(String.join("\n", failure.raceStacks()));
+        String detail = session.kernels().sourceLookup().withSourceLines(failure.detail());
+        String raceStacks = session.kernels().sourceLookup().withSourceLines(String.join("\n", failure.raceStacks()));
         Failure symbolized =
                 failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
         return new Finding(finding.earlier(), finding.program(), symbolized);

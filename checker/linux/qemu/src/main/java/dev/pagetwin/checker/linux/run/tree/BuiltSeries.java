@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.run.BuiltTree;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.series.coverage.Stacks;
+import dev.pagetwin.checker.linux.series.coverage.SourceLookup;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param target the user's options, and the compilers and other tools
  * @param builder builds the kernels with only some of the patches, for bisection
  * @param base null if there is no patch, or the base does not build
- * @param stacks finds the source files and lines for stack traces of the patched kernel
+ * @param sourceLookup finds the source files and lines for stack traces of the patched kernel
  * @param coverages caches the results of {@link #coverage}, since reading a kernel's debug information takes seconds
  */
 record BuiltSeries(
@@ -30,7 +30,7 @@ record BuiltSeries(
         KernelBuilder builder,
         @Nullable Build base,
         Build patched,
-        Stacks stacks,
+        SourceLookup sourceLookup,
         Map<Changes, PatchCoverage> coverages)
         implements BuiltTree {
 
@@ -41,7 +41,7 @@ record BuiltSeries(
                 builder,
                 base,
                 patched,
-                new Stacks(patched, target.setup().toolchain()),
+                new SourceLookup(patched, target.setup().toolchain()),
                 new HashMap<>());
     }
 
@@ -72,7 +72,7 @@ record BuiltSeries(
      * to occur without the series is returned unchanged.
      */
     TestResult withSourceLines(TestResult test) {
-        return test.isKnownFailure() ? test : test.withDetail(stacks.withSourceLines(test.detail()));
+        return test.isKnownFailure() ? test : test.withDetail(sourceLookup.withSourceLines(test.detail()));
     }
 
     /** Whether lockdep checks the order of locks in the patched kernel. */

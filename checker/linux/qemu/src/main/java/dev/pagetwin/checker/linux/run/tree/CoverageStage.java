@@ -62,7 +62,7 @@ record CoverageStage(KernelPair pair) {
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
-                    .run(
+                    .runOnBase(
                             new RunningBase(runner),
                             sortByBootSettings(results.samplePrograms()),
                             executed,

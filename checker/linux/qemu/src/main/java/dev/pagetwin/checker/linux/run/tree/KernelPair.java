@@ -78,7 +78,7 @@ record KernelPair(
     /** The guest of the patched kernel, set up to record which changed instructions and branches run. */
     private static VmConfig patchedVm(Session session, PatchCoverage coverage) {
         BitSet changedCode = (BitSet) coverage.changedInstructions().clone();
-        changedCode.or(coverage.changedBranches(session.kernels().stacks()));
+        changedCode.or(coverage.changedBranches(session.kernels().sourceLookup()));
         return session.vm(session.kernels().patched()).withChangedCode(changedCode);
     }
 
@@ -144,7 +144,8 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #runAndExplainFailures}, but in a further session, for which the patched kernel boots again. The base stays.
+     * Like {@link #runAndExplainFailures}, but in a further session, for which the patched kernel boots again. The base
+     * stays.
      *
      * @param earlier the results of the earlier sessions
      * @param command receives the new pair, and the run on it

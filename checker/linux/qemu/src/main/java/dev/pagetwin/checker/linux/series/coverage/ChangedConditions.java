@@ -52,15 +52,15 @@ final class ChangedConditions {
      * Returns the branch instructions of the changed conditions, including those of functions that are inlined into a
      * condition. The branch of an assertion is left out, since a correct kernel always takes it the same way.
      *
-     * @param stacks looks up the source lines of instructions
+     * @param sourceLookup looks up the source lines of instructions
      */
-    BitSet branches(Stacks stacks) {
+    BitSet branches(SourceLookup sourceLookup) {
         BitSet branches = new BitSet();
         if (conditionInstructions.isEmpty()) {
             return branches;
         }
         // A branch's inline chain is its own source line, followed by the line of each inlined call around it.
-        var inlineChainByBranch = stacks.conditionalBranches().inFunctionsContaining(conditionInstructions);
+        var inlineChainByBranch = sourceLookup.conditionalBranches().inFunctionsContaining(conditionInstructions);
         inlineChainByBranch.forEach((branch, inlineChain) -> {
             boolean isInChangedCondition = !Collections.disjoint(inlineChain, conditionLines);
             if (isInChangedCondition && !hasAssertion(inlineChain.get(0))) {

@@ -19,8 +19,8 @@ import java.util.Set;
  * kernel to the base. If a hunk deletes {@code flush(page);}, then the reversed hunk adds that line, and its coverage
  * tells whether the line ran on the base.
  *
- * <p>First {@link #run} runs test programs on the base, until the deleted lines have run. Then {@link #mergeInto} puts
- * the result into the report of the patched kernel.
+ * <p>First {@link #runOnBase} runs test programs on the base, until the deleted lines have run. Then {@link #mergeInto}
+ * puts the result into the report of the patched kernel.
  */
 public final class DeletedLines {
     /** The coverage of the reversed series, on the base. */
@@ -29,7 +29,7 @@ public final class DeletedLines {
     /** The deleted lines that have to run, numbered as in the base. */
     private final Set<SourceLine> requiredLines = new HashSet<>();
 
-    /** Whether the user stopped {@link #run} while some deleted lines had still not run. */
+    /** Whether the user stopped {@link #runOnBase} while some deleted lines had still not run. */
     private boolean interrupted;
 
     /**
@@ -50,7 +50,7 @@ public final class DeletedLines {
             }
             for (ChangedLine line : baseHunks.get(i).lines()) {
                 // Skip the lines of a function that the series removes. The deleted calls to it are measured.
-                if (patched.hasFunctionOf(line)) {
+                if (patched.keepsFunctionOf(line)) {
                     requiredLines.add(line.sourceLine());
                 }
             }
@@ -82,7 +82,7 @@ public final class DeletedLines {
     }
 
     /** Runs programs on the base until every deleted line has run, and adds their instructions to {@code executed}. */
-    public void run(Base base, List<Program> programs, BitSet executed, RunContext context) {
+    public void runOnBase(Base base, List<Program> programs, BitSet executed, RunContext context) {
         if (requiredLines.isEmpty()) {
             return;
         }
@@ -116,7 +116,7 @@ public final class DeletedLines {
 
     /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
     private BitSet instructionsNotRunIn(CoverageReport ofBase) {
-        return reversedSeries.instructions(ofBase.lines().stream()
+        return reversedSeries.instructionsOf(ofBase.lines().stream()
                 .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.sourceLine()))
                 .toList());
     }
@@ -124,7 +124,7 @@ public final class DeletedLines {
     /**
      * Returns the patched kernel's report, with the deleted lines added. So far, that report has one line for a hunk
      * that only deletes, which stands for the code around the deletion. The deleted lines replace that line. If the
-     * user has interrupted {@link #run}, the report is unchanged.
+     * user has interrupted {@link #runOnBase}, the report is unchanged.
      *
      * @param executed the instructions that the base has run
      */

@@ -167,14 +167,14 @@ public final class PatchCoverage {
      *
      * @throws SetupException if nm or addr2line fails
      */
-    public BitSet changedBranches(Stacks stacks) {
+    public BitSet changedBranches(SourceLookup sourceLookup) {
         ChangedConditions conditions = new ChangedConditions(tree, table);
         for (HunkProbes hunk : hunks) {
             if (hunk.addsCOrAssembly()) {
                 hunk.lines().forEach(probed -> conditions.add(hunk.path(), probed.line()));
             }
         }
-        return conditions.branches(stacks);
+        return conditions.branches(sourceLookup);
     }
 
     /** Returns each hunk with the lines that count in it, as they are before any test has run. */
@@ -241,7 +241,7 @@ public final class PatchCoverage {
      * Given a line of the unpatched source, tells whether its function still exists in the patched source. For a line
      * outside any function, the result is true in an assembly file and false elsewhere.
      */
-    boolean hasFunctionOf(ChangedLine line) {
+    boolean keepsFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {
             return line.path().endsWith(".S");
         }
@@ -250,7 +250,7 @@ public final class PatchCoverage {
     }
 
     /** The instructions that would show that these lines ran. */
-    BitSet instructions(List<ChangedLine> lines) {
+    BitSet instructionsOf(List<ChangedLine> lines) {
         BitSet instructions = new BitSet();
         lines.forEach(line -> HunkProbes.probeOfLine(hunks, line).addInstructionsTo(instructions));
         return instructions;

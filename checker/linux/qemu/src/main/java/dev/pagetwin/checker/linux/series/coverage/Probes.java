@@ -144,6 +144,6 @@ final class Probes {
 
     /** Returns the probe for code that was deleted just before a line, or for a goto label on that line. */
     Probe probeOfCodeAround(SourceFile file, int line) {
-        return new NearbyProbes(this, code, file).probeBefore(line);
+        return new DeletionSiteProbes(this, code, file).probeBefore(line);
     }
 }

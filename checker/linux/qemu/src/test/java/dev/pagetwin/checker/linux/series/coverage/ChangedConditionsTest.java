@@ -47,7 +47,7 @@ class ChangedConditionsTest {
                 ".text",
                 build.vmlinux().toString(),
                 build.image().toString());
-        BitSet found = kernel.coverage(kernel.additions()).changedBranches(new Stacks(build, ToyKernel.TOOLS));
+        BitSet found = kernel.coverage(kernel.additions()).changedBranches(new SourceLookup(build, ToyKernel.TOOLS));
         assertThat(found.cardinality()).isEqualTo(branches);
     }
 }

@@ -45,9 +45,9 @@ public final class Knobs {
             + "(?<![\\w-])"; // the object's name must not be the end of a longer name
 
     private final PatchedTree tree;
-    private final KnobState stateFinder;
+    private final KnobStateFinder stateFinder;
 
-    private Knobs(PatchedTree tree, KnobState stateFinder) {
+    private Knobs(PatchedTree tree, KnobStateFinder stateFinder) {
         this.tree = tree;
         this.stateFinder = stateFinder;
     }
@@ -57,7 +57,7 @@ public final class Knobs {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
                 .toList();
-        Knobs knobs = new Knobs(tree, new KnobState(NewCode.of(tree, changes)));
+        Knobs knobs = new Knobs(tree, new KnobStateFinder(NewCode.of(tree, changes)));
         // A knob that moves to another file is not new.
         Set<String> removed = knobs.removedBy(changes);
         List<Knob> added = new ArrayList<>();

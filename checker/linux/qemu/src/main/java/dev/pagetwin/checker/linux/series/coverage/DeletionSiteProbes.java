@@ -14,7 +14,7 @@ import java.util.List;
  * ({@code CONTROL}). A unit's depth is the number of blocks around it, and a brace has the depth of the statements that
  * it encloses.
  */
-record NearbyProbes(Probes probes, CompiledCode code, SourceFile file) {
+record DeletionSiteProbes(Probes probes, CompiledCode code, SourceFile file) {
     /** Returns the probe for code that was deleted just before a line. */
     Probe probeBefore(int line) {
         if (code.isLeftOut(file, line)) {
@@ -61,7 +61,7 @@ record NearbyProbes(Probes probes, CompiledCode code, SourceFile file) {
         }
         boolean isEmptyAfterDeletion = units.subList(next, units.size()).stream()
                 .takeWhile(unit -> unit.depth() >= depth)
-                .allMatch(NearbyProbes::isBraceOrEmptyStatement);
+                .allMatch(DeletionSiteProbes::isBraceOrEmptyStatement);
         return isEmptyAfterDeletion ? head : next;
     }
 

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param newCode what the series introduces. No other names count
  */
-record KnobState(NewCode newCode) {
+record KnobStateFinder(NewCode newCode) {
     /** The functions and macros that store to one of their arguments. */
     private static final Pattern STORING_CALL = Pattern.compile(
             "WRITE_ONCE|static_(branch|key)_\\w+|kstrto\\w+|sscanf|atomic\\w*_set|\\w*(set|clear|assign)_bit");

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * <p>Because of inlining, an address has a chain of source positions. The chain starts in the innermost inlined
  * function, and ends in the real function that contains the address.
  */
-public final class Stacks {
+public final class SourceLookup {
     /** The C files of memory management and of file systems. */
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
 
@@ -33,7 +33,7 @@ public final class Stacks {
     private final Addr2Line addr2Line;
 
     /** Prepares to look up places in the kernel {@code build}. */
-    public Stacks(Build build, Toolchain tools) {
+    public SourceLookup(Build build, Toolchain tools) {
         this.build = build;
         this.symbols = new KernelSymbols(build, tools);
         this.addr2Line = new Addr2Line(build, tools);
