@@ -44,7 +44,7 @@ public record LitmusReport(
             summary.addCaveat("some runs were unchecked");
         }
         // An unknown fact is a value that the test asks to see, but that the kernel does not report.
-        if (!table.tested().unknownFacts().isEmpty()) {
+        if (!table.tested().describeUnreportedValues().isEmpty()) {
             summary.addCaveat("some facts are unknown");
         }
         if (table.base() != null && table.countUncomparedCases() > 0) {
@@ -59,12 +59,12 @@ public record LitmusReport(
      * @param idleSettings sentences on the settings of the test that had no effect
      */
     public List<String> describeWhatWasTested(List<String> skipped, List<String> idleSettings) {
-        List<String> lines = new ArrayList<>(table.tested().describeRuns());
+        List<String> lines = new ArrayList<>(table.tested().summaryLines());
         lines.addAll(skipped);
         lines.addAll(idleSettings);
         Sweep base = table.base();
         if (base != null) {
-            base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
+            base.describeUnreportedValues().forEach(text -> lines.add("on the base, " + text));
             // A result is indirect if it did not come from one ordinary system call. The table does not show that.
             lines.addAll(
                     base.results().indirectResultsThatDifferFrom(table.tested().results()));

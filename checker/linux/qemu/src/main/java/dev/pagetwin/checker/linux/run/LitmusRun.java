@@ -141,7 +141,7 @@ final class LitmusRun {
                 tested.lookForOutcomesOf(baseSweep);
             }
             // Mark the cases that differ only in values which also vary between runs on the same kernel.
-            tested.findNoiseAgainst(baseSweep);
+            tested.markNoisyCasesAgainst(baseSweep);
             // The base's coverage and sample programs later show which of the patch's deleted lines were tested.
             base.coverage().or(baseSweep.results().coverage());
             run.samplePrograms().addAll(baseSweep.results().samples());

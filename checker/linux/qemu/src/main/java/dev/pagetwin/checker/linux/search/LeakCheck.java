@@ -38,7 +38,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities kernel) {
         List<Program> programs = transitions.stream()
                 .map(transition -> transition.addressSpaceAfter(kernel))
-                .map(space -> space.program(space.readBack()))
+                .map(space -> space.programFollowedBy(space.readBackCalls()))
                 .toList();
         return programs.isEmpty() ? null : new LeakCheck(programs, transitions);
     }

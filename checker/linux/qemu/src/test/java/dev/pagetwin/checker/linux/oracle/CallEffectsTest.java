@@ -316,7 +316,7 @@ class CallEffectsTest {
 
     private static List<PageState> pagesIn(String version, State state) {
         AddressSpace space = AddressSpace.of(features(version), state);
-        Program program = space.program(space.observation(false)).followedBy(space.readBack());
+        Program program = space.programFollowedBy(space.observationCalls(false)).followedBy(space.readBackCalls());
         return PageState.of(
                 program, pass(version, program), space.program().calls().size() + 1);
     }

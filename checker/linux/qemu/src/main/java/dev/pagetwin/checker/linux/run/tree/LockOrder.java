@@ -85,7 +85,7 @@ final class LockOrder {
         for (State stateAfterCall : callsReachingPatch.subList(0, Math.min(callsReachingPatch.size(), MAX_SAMPLES))) {
             AddressSpace space = AddressSpace.of(run.features(), stateAfterCall);
             if (space != null) {
-                programs.add(space.program(space.readBack()));
+                programs.add(space.programFollowedBy(space.readBackCalls()));
             }
         }
         programs.removeIf(program -> !Runner.bootSettings(program.setup()).equals(DEFAULT_SETUP));

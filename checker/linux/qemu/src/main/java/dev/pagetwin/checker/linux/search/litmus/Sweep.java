@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>{@link #lookForOutcomesOf}, to search for the outcomes that only the other kernel has shown; and
- *   <li>{@link #findNoiseAgainst}, to find the differences that are only noise.
+ *   <li>{@link #markNoisyCasesAgainst}, to find the differences that are only noise.
  * </ol>
  */
 public final class Sweep implements Column {
@@ -136,7 +136,7 @@ public final class Sweep implements Column {
      * @param base the sweep of the unpatched kernel
      * @throws GuestException if QEMU fails
      */
-    public void findNoiseAgainst(Sweep base) {
+    public void markNoisyCasesAgainst(Sweep base) {
         phases.runToleratingInterrupt(() -> {
             for (Litmus.Case testCase : cases) {
                 if (differsOnlyByNoise(testCase, base)) {
@@ -163,7 +163,7 @@ public final class Sweep implements Column {
 
     // The results, for the report.
 
-    /** Whether {@link #findNoiseAgainst} has put the differences of a case down to noise. */
+    /** Whether {@link #markNoisyCasesAgainst} has put the differences of a case down to noise. */
     @Override
     public boolean isNoisy(Litmus.Case testCase) {
         return noisyCases.contains(testCase);
@@ -219,14 +219,14 @@ public final class Sweep implements Column {
     }
 
     /** Describes the runs that were made and left out, one statement per line. */
-    public List<String> describeRuns() {
+    public List<String> summaryLines() {
         List<String> lines = SweepSummary.lines(results, phases, injectsFailures());
-        lines.addAll(unknownFacts());
+        lines.addAll(describeUnreportedValues());
         return lines;
     }
 
     /** Returns a line for each value that the test asks to see, and that the kernel has not reported. */
-    public Set<String> unknownFacts() {
+    public Set<String> describeUnreportedValues() {
         Set<String> lines = new LinkedHashSet<>();
         for (Litmus.Case testCase : cases) {
             for (Fact fact : testCase.factsNamedInFile()) {

@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #of} gives the calls that map the folio, and bring it into the wanted {@link State}, such as "swapped
  *       out and shared".
  *   <li>{@link #place} turns the move to be tested into a call with real page numbers.
- *   <li>{@link #observation} and {@link #readBack} give the calls that end the test: they report the states of the
+ *   <li>{@link #observationCalls} and {@link #readBackCalls} give the calls that end the test: they report the states of the
  *       pages, swap the pages out, and read them again.
  * </ol>
  */
@@ -86,7 +86,7 @@ public final class AddressSpace {
      */
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
         Memory after = predictIfSupported(new Program(memory.setup(), furtherCalls));
-        List<Call> allCalls = program(furtherCalls).calls();
+        List<Call> allCalls = programFollowedBy(furtherCalls).calls();
         if (after != null) {
             AddressSpace next = new AddressSpace(kernel, mapping, allCalls, after);
             return next.processes().isEmpty() ? null : next;
@@ -132,7 +132,7 @@ public final class AddressSpace {
     }
 
     /** The calls so far, followed by {@code furtherCalls}. */
-    public Program program(List<Call> furtherCalls) {
+    public Program programFollowedBy(List<Call> furtherCalls) {
         return program().followedBy(furtherCalls);
     }
 
@@ -204,7 +204,7 @@ public final class AddressSpace {
     }
 
     /** Returns the calls that report the states of the pages, and if asked also the VMAs and the system's counters. */
-    public List<Call> observation(boolean withCounters) {
+    public List<Call> observationCalls(boolean withCounters) {
         return helperCalls().observation(withCounters);
     }
 
@@ -212,17 +212,17 @@ public final class AddressSpace {
      * Returns the calls that swap the pages out and read them back, which shows lost dirty bits and tags. After mlock
      * or with hugetlb, a last call checks the kernel's accounting.
      */
-    public List<Call> readBack() {
+    public List<Call> readBackCalls() {
         return new ReadBackCalls(this, mapping.mmap()).build();
     }
 
     /** Returns an observe call for a value of {@link Arg#VIEW}, such as {@code process} or {@code system}. */
-    public Call observe(String view) {
+    public Call observeCall(String view) {
         return helperCalls().observe(view);
     }
 
     /** The call that waits for swap I/O, or none if all I/O is synchronous. */
-    public List<Call> awaitIo() {
+    public List<Call> awaitIoCalls() {
         return helperCalls().awaitIo();
     }
 
@@ -234,11 +234,11 @@ public final class AddressSpace {
 
     /** Returns the calls so far, followed by calls that report the states of the pages. */
     public Program programWithPageReport() {
-        return program(observation(/* withCounters= */ false));
+        return programFollowedBy(observationCalls(/* withCounters= */ false));
     }
 
     /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
     public Program comparisonProgram() {
-        return program(observation(/* withCounters= */ true)).followedBy(readBack());
+        return programFollowedBy(observationCalls(/* withCounters= */ true)).followedBy(readBackCalls());
     }
 }

@@ -39,16 +39,16 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
         if (after == null) {
             return null;
         }
-        List<Call> observation = new ArrayList<>(after.awaitIo());
-        observation.addAll(after.observation(/* withCounters= */ false));
-        observation.add(after.observe("file"));
+        List<Call> observation = new ArrayList<>(after.awaitIoCalls());
+        observation.addAll(after.observationCalls(/* withCounters= */ false));
+        observation.add(after.observeCall("file"));
         // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
         Call drain = from.helperCalls().drainLruBatches();
         Call setup = onCpus(from.program().setup(), cpus);
         Program path = new Program(setup, FIRST_RACE)
-                .followedBy(from.program(List.of(drain)).calls());
+                .followedBy(from.programFollowedBy(List.of(drain)).calls());
         boolean unchecked = after.program().uses(Arg.UNCHECKED);
-        return new Race(path, racing, observation, after.readBack(), unchecked);
+        return new Race(path, racing, observation, after.readBackCalls(), unchecked);
     }
 
     /**

@@ -141,7 +141,7 @@ final class TransitionJudge {
         if (call.transition.hasNoCall() || !call.outcome.isPaused()) {
             return call.outcome;
         }
-        return worker.tested().resume(stateProgram, program.followedBy(call.after.readBack()));
+        return worker.tested().resume(stateProgram, program.followedBy(call.after.readBackCalls()));
     }
 
     /** Whether an outcome has something, such as an early end, that is a bug only if the base does better. */

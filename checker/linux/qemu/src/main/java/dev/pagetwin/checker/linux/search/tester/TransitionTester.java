@@ -75,7 +75,7 @@ public final class TransitionTester {
             return tester;
         }
         // Record the attempt to build the state as a transition that has no call of its own.
-        Program program = space.program(List.of(Move.NO_CALL.call()));
+        Program program = space.programFollowedBy(List.of(Move.NO_CALL.call()));
         Transition withoutCall = tester.unjudgedTransition(Move.NO_CALL, program, Reach.NONE, /* steps= */ 0);
         tester.judge.addUnbuiltState(withoutCall, outcome);
         return null;
@@ -136,7 +136,7 @@ public final class TransitionTester {
 
         // Without a call, the test only builds the state, reports its pages, and swaps them out and in again.
         boolean hasNoCall = move.equals(Move.NO_CALL);
-        Program program = hasNoCall ? after.programWithPageReport().followedBy(after.readBack()) : after.program();
+        Program program = hasNoCall ? after.programWithPageReport().followedBy(after.readBackCalls()) : after.program();
         Outcome outcome = worker.tested().run(stateProgram, program);
         if (hasMissedInjectedFailure(call, outcome)) {
             return null;

@@ -129,7 +129,7 @@ class SweepTest {
         OutcomeTable<Sweep> table =
                 table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
         assertThat(failures).containsExactly("leaked committed memory");
-        assertThat(table.tested().describeRuns()).contains("4 injected failures", "5 runs checked for leaks");
+        assertThat(table.tested().summaryLines()).contains("4 injected failures", "5 runs checked for leaks");
     }
 
     @Test
@@ -139,9 +139,9 @@ class SweepTest {
         Sweep split = table(test.formatted(1), "", null).tested();
         Sweep whole = table(test.formatted(2), "", null).tested();
 
-        assertThat(split.describeRuns()).contains(note);
+        assertThat(split.summaryLines()).contains(note);
         assertThat(split.results().statistics().group(CounterGroup.DETOUR)).containsOnlyKeys(note);
-        assertThat(whole.describeRuns()).noneMatch(line -> line.startsWith("mremap"));
+        assertThat(whole.summaryLines()).noneMatch(line -> line.startsWith("mremap"));
         assertThat(split.results().indirectResultsThatDifferFrom(whole.results()))
                 .containsExactly("only on the base, " + note);
         assertThat(whole.results().indirectResultsThatDifferFrom(split.results()))
@@ -164,19 +164,19 @@ class SweepTest {
     @Test
     void anErrorOfSeveralSystemCallsHasANote() {
         String test = "mmap map=shared; file.sync";
-        assertThat(table(test, "returns-error 5 on file.sync", null).tested().describeRuns())
+        assertThat(table(test, "returns-error 5 on file.sync", null).tested().summaryLines())
                 .contains("file.sync: the result is the first error of several system calls");
-        assertThat(table(test, "", null).tested().describeRuns()).noneMatch(line -> line.startsWith("file.sync"));
+        assertThat(table(test, "", null).tested().summaryLines()).noneMatch(line -> line.startsWith("file.sync"));
     }
 
     @Test
     void onlyAnExhaustiveSweepClaimsEveryInstruction() {
         Litmus test = parse("fork child=B; munmap kill=yes delay=*");
         String bug = "warning bug on munmap delay=12345";
-        assertThat(sweep(test, bug, 1, /* exhaustive= */ false).describeRuns())
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ false).summaryLines())
                 .anyMatch(line -> line.contains("only some shared accesses") && line.contains("--exhaustive"));
         assertThat(failures).isEmpty();
-        assertThat(sweep(test, bug, 1, /* exhaustive= */ true).describeRuns()).contains("swept every instruction");
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ true).summaryLines()).contains("swept every instruction");
         assertThat(failures).containsExactly("WARNING in bug");
     }
 
@@ -197,7 +197,7 @@ class SweepTest {
 
         assertThat(table.lines()).isNotEmpty();
         assertThat(table.tested().isComplete(table.test().cases().get(0))).isFalse();
-        assertThat(table.tested().describeRuns()).contains("no sweep finished");
+        assertThat(table.tested().summaryLines()).contains("no sweep finished");
     }
 
     @ParameterizedTest
@@ -223,7 +223,7 @@ class SweepTest {
     void anOpenRaceSaysSoAndIsJudgedInSequence() {
         OutcomeTable<Sweep> table = table(
                 "mmap len=2; store len=2 data=1 race=1 delay=*; madvise.pageout; read", "lost-data on read", null);
-        assertThat(table.tested().describeRuns()).anyMatch(line -> line.startsWith("unchecked:"));
+        assertThat(table.tested().summaryLines()).anyMatch(line -> line.startsWith("unchecked:"));
         assertThat(failures).containsExactly("lost data");
     }
 
@@ -254,7 +254,7 @@ class SweepTest {
                 "for n in 2,3; mmap len=$n; observe",
                 "small-folios on mmap len=2; large-folios on mmap len=3",
                 "small-folios on sleep, mmap");
-        table.tested().findNoiseAgainst(table.base());
+        table.tested().markNoisyCasesAgainst(table.base());
         assertThat(table.lines())
                 .filteredOn(line -> line.contains("(only"))
                 .hasSize(2)
@@ -285,7 +285,7 @@ class SweepTest {
         Sweep threeWorkers = sweep(test, "", 3, /* exhaustive= */ false);
         assertThat(new OutcomeTable<>(test, threeWorkers, null).lines())
                 .isEqualTo(new OutcomeTable<>(test, oneWorker, null).lines());
-        assertThat(threeWorkers.describeRuns()).isEqualTo(oneWorker.describeRuns());
+        assertThat(threeWorkers.summaryLines()).isEqualTo(oneWorker.summaryLines());
     }
 
     @ParameterizedTest
@@ -361,7 +361,7 @@ class SweepTest {
         Sweep sweep = table(RACE, "stall bug on madvise.pageout", null).tested();
         assertThat(failures).containsExactly("stall in bug");
         assertThat(progress).containsExactly("0 runs");
-        assertThat(sweep.describeRuns()).contains("1 run failed").noneMatch(line -> line.contains("preemption points"));
+        assertThat(sweep.summaryLines()).contains("1 run failed").noneMatch(line -> line.contains("preemption points"));
     }
 
     @Test

@@ -69,7 +69,7 @@ public class StartStatesTest {
         assertThat(COVERING)
                 .filteredOn(state -> {
                     AddressSpace space = space(state.toString());
-                    AddressSpace read = space == null ? null : space.then(space.readBack());
+                    AddressSpace read = space == null ? null : space.then(space.readBackCalls());
                     return read == null
                             || read.program().uses(Arg.UNCHECKED)
                                     != state.values().stream().anyMatch(Value::makesReadsUnchecked);
@@ -148,14 +148,14 @@ public class StartStatesTest {
 
     @Test
     void theReadBackStoresOnlyWhereUserfaultfdIsRegistered() {
-        assertThat(space("default").readBack()).extracting(Call::type).endsWith(CallType.READ);
-        assertThat(space("vma=uffd-wp").readBack()).extracting(Call::type).endsWith(CallType.STORE);
+        assertThat(space("default").readBackCalls()).extracting(Call::type).endsWith(CallType.READ);
+        assertThat(space("vma=uffd-wp").readBackCalls()).extracting(Call::type).endsWith(CallType.STORE);
     }
 
     @ParameterizedTest
     @CsvSource({"direct.read, SLEEP", "direct.write, SLEEP", "store, OBSERVE"})
     void swapIoEndsBeforeTheEffectOfDirectIoIsObserved(String call, CallType next) {
-        assertThat(space("tags=none,swap=loop; " + call + " head").observation(false))
+        assertThat(space("tags=none,swap=loop; " + call + " head").observationCalls(false))
                 .extracting(Call::type)
                 .startsWith(next);
     }
