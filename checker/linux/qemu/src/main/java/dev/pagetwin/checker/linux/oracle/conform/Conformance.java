@@ -61,7 +61,7 @@ public final class Conformance {
      * <p>No further calls are tried if another case of the same litmus test has had the same end state, or if the test
      * has used up its {@value #MAX_END_STATES_SEARCHED} end states.
      *
-     * @throws Unsupported if the kernel's state cannot be read
+     * @throws dev.pagetwin.checker.common.stop.Unsupported if the kernel's state cannot be read
      */
     public void search(KernelWorkload workload) {
         int comparedBefore = comparer.comparedCalls();

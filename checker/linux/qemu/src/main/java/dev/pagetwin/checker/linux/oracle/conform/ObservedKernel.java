@@ -45,7 +45,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      *
      * @throws Unsupported if its pages cannot be read
      * @throws Runner.Crash if the kernel crashes before any call
-     * @throws GuestException if QEMU fails
+     * @throws dev.pagetwin.checker.linux.guest.vm.GuestException if QEMU fails
      */
     public static ObservedKernel boot(VmConfig vm) {
         try (Runner withoutLayout = new Runner(vm)) {
