@@ -13,32 +13,34 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether the base, the kernel without the patch, has the same bug as the patched kernel. A test program has
- * failed on the patched kernel only. {@link NearbyInquiry} then asks this class about each <i>nearby</i> program, which
- * differs from the failing program by one edit, such as an added call.
+ * Decides whether the base, the kernel without the patch, has the same bug as the patched kernel.
  *
- * <p>Failures are first matched by their <i>title</i>, a short description such as {@code WARNING in unuse_pte}.
+ * <p>A test program, the <i>original</i>, has failed on the patched kernel only. But the bug may be old, and the patch
+ * may merely have exposed it. So {@link NearbyInquiry} asks this class whether the base shows the bug in a
+ * <i>nearby</i> program: the original with one edit, such as an added call.
+ *
+ * <p>Here a program "fails" only if its failure has the original's title, such as {@code WARNING in unuse_pte}.
  */
 final class SameBugCheck {
     /** The failures in which a process reads wrong data or tags. */
     private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
             Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
-    /** The two kernels, and the failure that only the patched kernel has shown so far. */
     private final DisputedFailure disputed;
+    private final Runner base;
+    private final Runner patched;
 
-    /** The failure of the patched kernel. */
-    private final Failure failure;
-
-    /** The patched kernel's failure with its program, cut off after the failing call. */
-    private final Finding trimmed;
+    /** The patched kernel's failure, with its program cut off after the failing call. */
+    private final Finding original;
 
     SameBugCheck(DisputedFailure disputed) {
         this.disputed = disputed;
-        this.failure = disputed.finding().failure();
-        this.trimmed = disputed.trimmed();
+        this.base = disputed.base();
+        this.patched = disputed.patched();
+        this.original = disputed.trimmed();
     }
 
     boolean baseHasBugIn(Program nearby) {
@@ -46,44 +48,46 @@ final class SameBugCheck {
     }
 
     /**
-     * Whether the base's failure in a nearby program is the same bug as the patched kernel's.
-     *
-     * <p>The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
-     * bug. So each step (a call, or a race of calls) is left out in turn. If the patched kernel needs a step in order
-     * to fail, the base must need that step too.
-     *
-     * <p>The title of a crash names a function, and so is stronger evidence. For a crash it is enough if the kernels
-     * disagree about fewer than half of the steps.
+     * The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
+     * bug. So the base must also need the same steps in order to fail. A step is one call, or calls that race.
      */
     private boolean baseFailsForSameReason(Program nearby) {
-        if (!failsOnBase(nearby)) {
-            return false;
-        }
-        // If the failure is a leak, both kernels must leak the same amount in the nearby program.
-        if (!disputed.patchAddsNoLeak(trimmed.withLastProgram(nearby))) {
-            return false;
-        }
-        if (!repeatsOnBase(nearby)) {
-            return false;
-        }
-        List<Step> steps = trimmed.program().steps();
-        // Count the steps that the patched kernel needs in order to fail, but that the base does not need.
+        return failsOnBase(nearby)
+                && bothKernelsLeakAlike(nearby)
+                && failsOnBaseWithFullLeakCheck(nearby)
+                && baseNeedsSameSteps(nearby);
+    }
+
+    boolean failsOnBase(Program program) {
+        return failsOn(base, program);
+    }
+
+    /** Whether both kernels leak as much as in the original failure. Always true if that failure is no leak. */
+    private boolean bothKernelsLeakAlike(Program nearby) {
+        return disputed.patchAddsNoLeak(original.withLastProgram(nearby));
+    }
+
+    /** Confirms {@link #failsOnBase} with a second run. To save time, the first had a short leak check at most. */
+    private boolean failsOnBaseWithFullLeakCheck(Program program) {
+        return original.withLastProgram(program).reproduceOn(base) != null;
+    }
+
+    /** Leaves out each of the original's steps in turn, to see whether only the patched kernel needs it to fail. */
+    private boolean baseNeedsSameSteps(Program nearby) {
+        List<Step> steps = original.program().steps();
         int neededOnlyWithPatch = 0;
         for (Step step : steps) {
             boolean baseFailsWithoutStep = nearby.steps().contains(step) && failsOnBase(without(nearby, step));
-            if (baseFailsWithoutStep && !failsOn(disputed.patched(), without(trimmed.program(), step))) {
+            if (baseFailsWithoutStep && !failsOn(patched, without(original.program(), step))) {
                 neededOnlyWithPatch++;
             }
         }
-        boolean baseNeedsMostSteps = 2 * neededOnlyWithPatch < steps.size();
-        boolean baseNeedsAllSteps = neededOnlyWithPatch == 0;
-        boolean isCrash = failure.source().hasKernelStack();
-        return isCrash ? baseNeedsMostSteps : baseNeedsAllSteps;
-    }
-
-    /** Whether the base fails on a program again. This run has the full leak check, and the first had a short one. */
-    private boolean repeatsOnBase(Program program) {
-        return trimmed.withLastProgram(program).reproduceOn(disputed.base()) != null;
+        boolean isCrash = original.failure().source().hasKernelStack();
+        if (isCrash) {
+            // A crash's title names a function, which is strong evidence. So it is enough if most steps agree.
+            return 2 * neededOnlyWithPatch < steps.size();
+        }
+        return neededOnlyWithPatch == 0;
     }
 
     /** Returns a program without a step, and without the calls that are undefined once that step is gone. */
@@ -93,15 +97,10 @@ final class SameBugCheck {
         return Program.of(program.setup(), steps).withoutUndefinedCalls();
     }
 
-    /** Whether the base has a failure with the same title as the patched kernel's, at any call of a program. */
-    boolean failsOnBase(Program program) {
-        return failsOn(disputed.base(), program);
-    }
-
-    private boolean failsOn(Runner runner, Program program) {
-        Finding variant = trimmed.withLastProgram(program);
-        Outcome outcome = variant.runOn(runner, disputed.leakReadings());
-        return variant.findIn(outcome) != null;
+    private boolean failsOn(Runner kernel, Program program) {
+        Finding expected = original.withLastProgram(program);
+        Outcome outcome = expected.runOn(kernel, disputed.leakReadings());
+        return expected.findIn(outcome) != null;
     }
 
     /**
@@ -114,28 +113,35 @@ final class SameBugCheck {
      * should have lost its data too.
      */
     private boolean baseCorruptsSamePage(Program nearby) {
-        Violation.Mismatch withPatch = failure.mismatch();
-        boolean hasAddedCall = nearby.calls().size() > trimmed.program().calls().size();
-        if (withPatch == null || !CORRUPTIONS.contains(failure.kind()) || hasAddedCall) {
+        boolean hasAddedCall = nearby.calls().size() > original.program().calls().size();
+        Violation.Mismatch withPatch = corruptedValue(original.failure());
+        if (withPatch == null || hasAddedCall) {
             return false;
         }
-        Outcome outcome = trimmed.withLastProgram(nearby).runOn(disputed.base(), /* leakReadings= */ 0);
-        Failure onBase = outcome.failure();
-        boolean endedInEarlierProgram = !outcome.program().equals(nearby);
-        if (onBase == null || endedInEarlierProgram || !CORRUPTIONS.contains(onBase.kind())) {
+        Outcome outcome = original.withLastProgram(nearby).runOn(base, /* leakReadings= */ 0);
+        Failure baseFailure = outcome.failure();
+        // The failure may need other programs to run first, and the base may already have failed in one of those.
+        boolean hasReachedNearby = outcome.program().equals(nearby);
+        if (baseFailure == null || !hasReachedNearby) {
             return false;
         }
-        Violation.Mismatch withoutPatch = onBase.mismatch();
-        return withoutPatch != null
-                && absolutePage(nearby, onBase, withoutPatch) == absolutePage(trimmed.program(), failure, withPatch);
+        Violation.Mismatch onBase = corruptedValue(baseFailure);
+        return onBase != null
+                && absolutePage(nearby, baseFailure, onBase)
+                        == absolutePage(original.program(), original.failure(), withPatch);
     }
 
-    /** The page of a wrong value, counted from the start of the address space. */
+    /** The wrong data or tag that a process has read; null for any other kind of failure. */
+    private static Violation.@Nullable Mismatch corruptedValue(Failure failure) {
+        return CORRUPTIONS.contains(failure.kind()) ? failure.mismatch() : null;
+    }
+
+    /** The page of a wrong value, counted from the start of the address space or of the file that was read. */
     private static int absolutePage(Program program, Failure failure, Violation.Mismatch value) {
         // A failure counts calls from 1.
         Call read = program.calls().get(failure.call() - 1);
-        // The call starts at page "va" of the address space, or at page "off" of a file. It has only one of these
-        // arguments, and the other is 0. The wrong value's page is counted from that start.
-        return read.va() + read.get(Arg.OFF) + value.page();
+        // A read of memory starts at page "va", and a read of a file at page "off". The unused argument is 0.
+        int firstPage = read.va() + read.get(Arg.OFF);
+        return firstPage + value.page();
     }
 }

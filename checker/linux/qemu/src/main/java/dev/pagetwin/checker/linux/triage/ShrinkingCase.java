@@ -32,20 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * are refused without a run.
  */
 final class ShrinkingCase {
-    /** The budget for one failure. Budgets are in the unit of {@link Runner#cost()}, the cost of an average call. */
-    private static final long BUDGET = 50_000;
-
-    /** The budget for a failure that looks like a known bug. */
-    private static final long BUDGET_IF_KNOWN = 2500;
-
-    /**
-     * The budget for a failure in which the kernel hangs. Each run then lasts until the watchdog ends it, which is
-     * slow. The budget is enough for two runs.
-     */
-    private static final long BUDGET_IF_STALL = 12_000;
-
     /** A candidate with this many calls or more is not retried with other delays in its race. */
-    private static final int MAX_RETIMED_CALLS = 40;
+    private static final int MAX_CALLS_FOR_RETRY = 40;
 
     /**
      * The amounts by which a race's delay is shifted for a retry. The delay is the number of instructions until the
@@ -55,14 +43,11 @@ final class ShrinkingCase {
 
     private final Runner runner;
     private final Capabilities kernel;
-    private final Stop stop;
+    private final ShrinkingBudget budget;
     private final Finding start;
 
     /** Runs a candidate. Returns it with the failure of that run, or null if the run does not have the same failure. */
     private final Function<Finding, @Nullable Finding> runCandidate;
-
-    private final Predicate<Finding> looksKnown;
-    private final long costAtStart;
 
     /** The candidates that have run, each as its list of programs, so that none runs twice. */
     private final Set<List<Program>> tried = new HashSet<>();
@@ -70,9 +55,8 @@ final class ShrinkingCase {
     /** The candidates that have failed, the smallest first. */
     private final Deque<Finding> failingCandidates = new ArrayDeque<>();
 
-    private List<Program> earlier;
-    private Program program;
-    private Failure failure;
+    /** The smallest failing case so far. */
+    private Finding current;
 
     ShrinkingCase(
             Runner runner,
@@ -83,31 +67,27 @@ final class ShrinkingCase {
             Predicate<Finding> looksKnown) {
         this.runner = runner;
         this.kernel = kernel;
-        this.stop = stop;
+        this.budget = new ShrinkingBudget(runner, stop, looksKnown);
         this.start = start;
         this.runCandidate = runCandidate;
-        this.looksKnown = looksKnown;
-        this.costAtStart = runner.cost();
-        this.earlier = start.earlier();
-        this.program = start.program();
-        this.failure = start.failure();
+        this.current = start;
     }
 
     List<Program> earlierPrograms() {
-        return earlier;
+        return current.earlier();
     }
 
     Program program() {
-        return program;
+        return current.program();
     }
 
     Failure failure() {
-        return failure;
+        return current.failure();
     }
 
     /** Whether the failure belongs to one call. A leak, for example, does not. Calls are numbered from 1. */
     boolean hasFailingCall() {
-        return failure.call() > 0;
+        return failure().call() > 0;
     }
 
     /**
@@ -115,37 +95,38 @@ final class ShrinkingCase {
      * program also reduces the size.
      */
     int size() {
-        return earlier.stream().mapToInt(before -> 1 + before.calls().size()).sum()
-                + program.calls().size();
+        return current.earlier().stream()
+                        .mapToInt(before -> 1 + before.calls().size())
+                        .sum()
+                + program().calls().size();
     }
 
     void tryDroppingCallsAfterFailure() {
         if (hasFailingCall()) {
-            tryProgram(ProgramSlice.through(program, failure.call()));
+            tryProgram(ProgramSlice.through(program(), failure().call()));
         }
     }
 
     /** Tries the failing program with these steps in place of its own. A step is one call, or calls that race. */
     boolean trySteps(List<Step> steps) {
-        return tryProgram(Program.of(program.setup(), steps));
+        return tryProgram(Program.of(program().setup(), steps));
     }
 
     /** Tries an edit of the failing program, after the same earlier programs. */
     boolean tryProgram(Program edited) {
-        return tryPrograms(earlier, edited);
+        return tryPrograms(current.earlier(), edited);
     }
 
     /** Tries a candidate in which the earlier programs may be edited too. */
     boolean tryPrograms(List<Program> editedEarlier, Program edited) {
-        return !isOutOfBudget() && tryProgramsIgnoringBudget(editedEarlier, edited);
+        return !budget.isSpentFor(current) && tryProgramsIgnoringBudget(editedEarlier, edited);
     }
 
     /** Like {@link #tryPrograms}, but also when the budget is spent. */
     boolean tryProgramsIgnoringBudget(List<Program> editedEarlier, Program edited) {
         // An edit may leave calls whose behaviour is undefined, such as a load from a page that is no longer mapped.
-        Finding candidate = new Finding(editedEarlier, edited.withoutUndefinedCalls(), failure);
-        boolean isUnchanged =
-                editedEarlier.equals(earlier) && candidate.program().equals(program);
+        Finding candidate = new Finding(editedEarlier, edited.withoutUndefinedCalls(), failure());
+        boolean isUnchanged = candidate.programs().equals(current.programs());
         if (isUnchanged || !canRun(candidate)) {
             return false;
         }
@@ -153,51 +134,30 @@ final class ShrinkingCase {
         return isFirstTry && (adoptIfFailing(candidate) || adoptWithShiftedRace(candidate));
     }
 
-    private boolean isOutOfBudget() {
-        return shouldGiveUp() || costSoFar() > (isStall() ? BUDGET_IF_STALL : BUDGET);
-    }
-
     /** Whether shrinking is interrupted, or the failure looks like a known bug and has used up its small budget. */
     boolean shouldGiveUp() {
-        if (stop.shouldStop()) {
-            return true;
-        }
-        return costSoFar() > BUDGET_IF_KNOWN && looksKnown.test(new Finding(earlier, program, failure));
-    }
-
-    /** The cost of all runs since shrinking began. */
-    private long costSoFar() {
-        return runner.cost() - costAtStart;
-    }
-
-    private boolean isStall() {
-        return failure.kind() == Failure.Kind.STALL;
+        return budget.shouldGiveUpOn(current);
     }
 
     /** Whether a candidate has calls, the kernel supports them, and all its programs can run in one boot. */
     private boolean canRun(Finding candidate) {
         Program last = candidate.program();
+        if (last.calls().isEmpty() || kernel.missingFeatureFor(last) != null) {
+            return false;
+        }
         Call bootSettings = Runner.bootSettings(last.setup());
-        return !last.calls().isEmpty()
-                && kernelSupports(last)
-                && candidate.earlier().stream()
-                        .allMatch(before -> Runner.bootSettings(before.setup()).equals(bootSettings));
-    }
-
-    private boolean kernelSupports(Program candidate) {
-        return kernel.missingFeatureFor(candidate) == null;
+        return candidate.earlier().stream()
+                .allMatch(before -> Runner.bootSettings(before.setup()).equals(bootSettings));
     }
 
     /** Runs a candidate, and makes it the current case if it has the same failure. */
     private boolean adoptIfFailing(Finding candidate) {
         Finding found = runCandidate.apply(candidate);
-        if (found == null || !wrongErrorCode(found.failure()).equals(wrongErrorCode(failure))) {
+        if (found == null || !wrongErrorCode(found.failure()).equals(wrongErrorCode(failure()))) {
             return false;
         }
         failingCandidates.push(found);
-        earlier = found.earlier();
-        program = found.program();
-        failure = found.failure();
+        current = found;
         tryDroppingCallsAfterFailure();
         return true;
     }
@@ -219,17 +179,14 @@ final class ShrinkingCase {
 
     /**
      * Retries a candidate that did not fail, with other delays in its last race. An edit shifts the race's window a
-     * little, so the old delay may now miss it. To save time, the candidate is retried only if it is shorter than the
-     * current case, and has fewer than {@link #MAX_RETIMED_CALLS} calls. Returns whether a retry was adopted.
+     * little, so the old delay may now miss it. Returns whether a retry was adopted.
      */
     private boolean adoptWithShiftedRace(Finding candidate) {
         List<Call> calls = candidate.program().calls();
         OptionalInt lastRace = IntStream.range(0, calls.size())
                 .filter(i -> calls.get(i).has(Arg.RACE))
                 .max();
-        boolean isShorter =
-                calls.size() < program.calls().size() || candidate.earlier().size() < earlier.size();
-        if (lastRace.isEmpty() || calls.size() >= MAX_RETIMED_CALLS || !isShorter) {
+        if (lastRace.isEmpty() || !isWorthRetrying(candidate)) {
             return false;
         }
         int lastRaceIndex = lastRace.getAsInt();
@@ -244,6 +201,14 @@ final class ShrinkingCase {
         return false;
     }
 
+    /** Retries take time, so only a small candidate gets them, and only if it is shorter than the current case. */
+    private boolean isWorthRetrying(Finding candidate) {
+        int calls = candidate.program().calls().size();
+        boolean hasFewerCalls = calls < program().calls().size();
+        boolean hasFewerPrograms = candidate.earlier().size() < current.earlier().size();
+        return calls < MAX_CALLS_FOR_RETRY && (hasFewerCalls || hasFewerPrograms);
+    }
+
     /**
      * Runs the failing candidates again, the smallest first, and returns the first that still fails. If none does,
      * returns the case with which shrinking began.
@@ -252,8 +217,9 @@ final class ShrinkingCase {
      * a cache that is still filling looks like a leak. A stall is not run again, since that is slow.
      */
     Finding confirmSmallest() {
+        boolean isStall = failure().kind() == Failure.Kind.STALL;
         for (Finding candidate : failingCandidates) {
-            Finding confirmed = isStall() ? candidate : candidate.reproduceOn(runner);
+            Finding confirmed = isStall ? candidate : candidate.reproduceOn(runner);
             if (confirmed != null) {
                 return confirmed;
             }

@@ -40,6 +40,7 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Gives a verdict (PASS, FAIL, SKIP or INCONCLUSIVE) to each observation that was made while testing a kernel. An
@@ -60,8 +61,8 @@ import java.util.List;
  * else: a file that lists known failures.
  */
 public final class VerdictTable {
-    static final List<VerdictRow> ROWS = List.of(
-            // The boot, and the probes. A probe is a small program that tests whether the kernel has a feature.
+    /** The boot, and the probes. A probe is a small program that tests whether the kernel has a feature. */
+    private static final List<VerdictRow> GUEST_ROWS = List.of(
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
             // A crash at boot has kept the tests from running.
             always(TestsPrevented.class)
@@ -80,9 +81,13 @@ public final class VerdictTable {
             // Some tests need features that the kernel lacks.
             always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
             // The features of the base could not be determined.
-            always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."),
-            // Failures of test programs. Triage repeats a failure and tries it on the base. Its rules excuse a failure
-            // that the base has too, or that the baseline lists.
+            always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."));
+
+    /**
+     * Failures of test programs. Triage repeats a failure and tries it on the base. Its rules excuse a failure that the
+     * base has too, or that the baseline lists.
+     */
+    private static final List<VerdictRow> FAILURE_ROWS = List.of(
             when(
                             TriagedFailure.class,
                             "a rule of triage excuses it",
@@ -100,8 +105,10 @@ public final class VerdictTable {
             // (the oracles) has found a bug, such as a crash.
             always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
             always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
-            always(FixedFailure.class).then(PASS, "Only the base fails."),
-            // Differences from the base. The option --no-functional-change claims that there are none.
+            always(FixedFailure.class).then(PASS, "Only the base fails."));
+
+    /** Differences from the base. The option {@code --no-functional-change} claims that there are none. */
+    private static final List<VerdictRow> BASE_COMPARISON_ROWS = List.of(
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
                     .then(FAIL, "The tests that need the feature would only be skipped."),
             otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),
@@ -112,9 +119,13 @@ public final class VerdictTable {
                     .then(FAIL, "The series claims to change nothing."),
             otherwise(BehaviourChange.class).then(PASS, "The specification allows both behaviours."),
             always(IncompleteComparison.class)
-                    .then(INCONCLUSIVE, "The claim of --no-functional-change was not checked."),
-            // Differences between Linux and pagetwin's model. The known differences are listed as the model's "limits".
-            // A limit is stale if Linux no longer shows that difference.
+                    .then(INCONCLUSIVE, "The claim of --no-functional-change was not checked."));
+
+    /**
+     * Differences between Linux and pagetwin's model. The known differences are listed as the model's "limits". A limit
+     * is stale if Linux no longer shows that difference.
+     */
+    private static final List<VerdictRow> MODEL_COMPARISON_ROWS = List.of(
             when(
                             ModelComparison.class,
                             "no limit explains a difference",
@@ -125,8 +136,11 @@ public final class VerdictTable {
                             "a listed limit did not show",
                             model -> !model.staleLimits().isEmpty())
                     .then(FAIL, "A stale limit could hide a later difference."),
-            otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."),
-            // Whether enough was tested. A search needs MIN_TESTS tests, or just one if it only replays saved files.
+            otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."));
+
+    /** Whether enough was tested. */
+    private static final List<VerdictRow> EXTENT_ROWS = List.of(
+            // A search needs MIN_TESTS tests, or just one if it only replays saved files.
             when(
                             SearchExtent.class,
                             "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
@@ -140,15 +154,16 @@ public final class VerdictTable {
             // The coverage gate requires that a percentage of the changed lines has run, as set by --fail-under.
             when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
                     .then(INCONCLUSIVE, "Code that did not run was not tested."),
-            otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."),
-            // The commands replay and shrink, which run a counterexample file
+            otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."));
+
+    /** The commands {@code replay} and {@code shrink}, which run a counterexample file. */
+    private static final List<VerdictRow> REPLAY_ROWS = List.of(
             when(ReplayedFile.class, "every call ran as specified", file -> file.end() == ReplayEnd.COMPLETED)
                     .then(PASS, "The kernel does not show this bug."),
             when(ReplayedFile.class, "the kernel cannot run the file", file -> file.end() == ReplayEnd.NOT_APPLICABLE)
                     .then(SKIP, "The report names the obstacle."),
             otherwise(ReplayedFile.class).then(INCONCLUSIVE, "The program ended early."),
-            // A ReplayedChange comes from a file that records a value in which the base and the patched kernel
-            // differed.
+            // The file records a value in which the base and the patched kernel differed.
             when(ReplayedChange.class, "the program ended early", ReplayedChange::endedEarly)
                     .then(INCONCLUSIVE, "The value was not read."),
             when(
@@ -157,6 +172,7 @@ public final class VerdictTable {
                             change -> change.differs() && change.noFunctionalChange())
                     .then(FAIL, "The series claims to change nothing."),
             otherwise(ReplayedChange.class).then(PASS, "The specification allows the value."),
+            // The file that was given to shrink does not fail.
             when(
                             NothingToShrink.class,
                             "every call ran as specified",
@@ -165,10 +181,14 @@ public final class VerdictTable {
             otherwise(NothingToShrink.class).then(INCONCLUSIVE, "The file did not run to its end."),
             when(ShrunkFile.class, "it was written", ShrunkFile::written)
                     .then(PASS, "It fails from the initial state."),
-            otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."),
-            // The user's C programs and the kernel's selftests. A problem is either a failure of the kernel, or a
-            // "complaint": a failed test case that the program itself reports. A program is started at several
-            // different times after the boot, to vary its timing.
+            otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."));
+
+    /**
+     * The user's C programs and the kernel's selftests. A problem is either a failure of the kernel, or a "complaint":
+     * a failed test case that the program itself reports. A program is started at several different times after the
+     * boot, to vary its timing.
+     */
+    private static final List<VerdictRow> USER_PROGRAM_ROWS = List.of(
             when(
                             ProgramProblem.class,
                             "the base has it, the program ended, and it is no complaint of a new test",
@@ -194,13 +214,28 @@ public final class VerdictTable {
                     .then(INCONCLUSIVE, "The rest of the program did not run."),
             when(ProgramEnd.class, "a case has passed", ProgramEnd::passedAnyCase)
                     .then(PASS, "The program ran without a new problem."),
-            otherwise(ProgramEnd.class).then(SKIP, "The program has tested nothing."),
-            // Series that change locking or memory ordering
+            otherwise(ProgramEnd.class).then(SKIP, "The program has tested nothing."));
+
+    /** Patch series that change locking or memory ordering. */
+    private static final List<VerdictRow> SERIES_ROWS = List.of(
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
             always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
             // QEMU cannot test changed memory barriers. The last line of the report warns of that.
             always(ChangedOrdering.class)
                     .then(SKIP, "The guest shows no weak memory ordering. The last line says so."));
+
+    /** The whole table, in the order of the manual. */
+    static final List<VerdictRow> ROWS = Stream.of(
+                    GUEST_ROWS,
+                    FAILURE_ROWS,
+                    BASE_COMPARISON_ROWS,
+                    MODEL_COMPARISON_ROWS,
+                    EXTENT_ROWS,
+                    REPLAY_ROWS,
+                    USER_PROGRAM_ROWS,
+                    SERIES_ROWS)
+            .flatMap(List::stream)
+            .toList();
 
     private VerdictTable() {}
 

@@ -1,10 +1,14 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
+import dev.pagetwin.checker.linux.triage.cex.ReproducerCheck.ObservedField;
+import dev.pagetwin.checker.linux.triage.cex.ReproducerCheck.Rule;
+import dev.pagetwin.checker.linux.triage.cex.ReproducerCheck.Span;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
@@ -30,31 +34,37 @@ import java.util.stream.IntStream;
  * may miss a page that wrongly mixes two contents, but never raises a false alarm.
  */
 final class Expectations {
-    /** The value "no fault", as the list of values of a check. */
+    /** The list of values for a check about faults. Such a check stores a fault as its ordinal. */
     private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
 
     /** Consecutive pages or granules with the same value, which can share one check. */
-    private record Run<T>(ReproducerCheck.Span span, T value) {}
+    private record Group<T>(Span span, T value) {}
 
-    private Expectations() {}
+    private final Call call;
 
+    /** The position of the call in its program, counted from 1. */
+    private final int callNumber;
+
+    /** The VMAs and the possible contents of the pages, just before the call. */
+    private final Memory memory;
+
+    private Expectations(Call call, int callNumber, Memory memory) {
+        this.call = call;
+        this.callNumber = callNumber;
+        this.memory = memory;
+    }
+
+    /** Returns the checks for all calls of a program. */
     static List<ReproducerCheck> of(Program program) {
         List<ReproducerCheck> checks = new ArrayList<>();
         SyscallOracle oracle = SyscallOracle.initial(program.setup());
         for (int callNumber = 1; callNumber <= program.calls().size(); callNumber++) {
             Call call = program.calls().get(callNumber - 1);
-            Memory memory = oracle.memory();
-            int accessedPages = call.type().isMemoryAccess() ? call.len() : 0;
-            List<Observation.Fault> faults = IntStream.range(0, accessedPages)
-                    .mapToObj(page -> predictFault(memory, call, page))
-                    .toList();
-            checks.addAll(faultChecks(callNumber, call, faults));
-            if (call.type().readsMapped(Content.Field.DATA)) {
-                checks.addAll(readChecks(memory, callNumber, call, Content.Field.DATA));
-            }
-            if (call.type().readsMapped(Content.Field.TAG)) {
-                checks.addAll(readChecks(memory, callNumber, call, Content.Field.TAG));
-            }
+            Expectations expected = new Expectations(call, callNumber, oracle.memory());
+            List<Fault> faults = expected.faultOfEachPage();
+            checks.addAll(expected.faultChecks(faults));
+            checks.addAll(expected.contentChecks(Content.Field.DATA));
+            checks.addAll(expected.contentChecks(Content.Field.TAG));
             // The oracle would take the values that a read has seen as the page's true content. There are no such
             // values here, so reads are not passed to the oracle.
             if (!isRead(call)) {
@@ -64,36 +74,12 @@ final class Expectations {
         return checks;
     }
 
-    /** Returns the checks that each page of a call faults, or does not, as predicted. */
-    private static List<ReproducerCheck> faultChecks(int callNumber, Call call, List<Observation.Fault> faults) {
-        List<ReproducerCheck> checks = new ArrayList<>();
-        // The check is "the fault is NONE" or "the fault is not NONE". The kind of fault is left open.
-        for (Run<Observation.Fault> pages : splitIntoRuns(/* from= */ 0, faults.size(), faults::get)) {
-            ReproducerCheck.Rule rule = pages.value() == Observation.Fault.NONE
-                    ? ReproducerCheck.Rule.ONE_OF
-                    : ReproducerCheck.Rule.NONE_OF;
-            ReproducerCheck.Span granule = ReproducerCheck.Span.of(call.get(Arg.GRANULE));
-            checks.add(new ReproducerCheck(
-                    callNumber, ReproducerCheck.ObservedField.FAULT, pages.span, granule, rule, NO_FAULT));
-        }
-        return checks;
-    }
-
     private static boolean isRead(Call call) {
         return call.type().readsMapped(Content.Field.DATA) || call.type().readsMapped(Content.Field.TAG);
     }
 
-    /** Predicts whether an access faults on one of its pages. A ptrace write needs only a readable VMA. */
-    private static Observation.Fault predictFault(Memory memory, Call call, int page) {
-        Vma.Flag access = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
-        // An access without an address, such as a read of a file, cannot fault.
-        boolean isAllowed = !call.type().takes(Arg.VA)
-                || memory.vma(call.mm(), call.va() + page).permits(access);
-        return isAllowed ? Observation.Fault.NONE : Observation.Fault.SIGSEGV;
-    }
-
     /** Tells the oracle that a call has succeeded with the predicted faults. The call has read nothing. */
-    private static SyscallOracle advance(SyscallOracle oracle, Call call, List<Observation.Fault> faults) {
+    private static SyscallOracle advance(SyscallOracle oracle, Call call, List<Fault> faults) {
         List<Observation.Access> pages = faults.stream()
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
                 .toList();
@@ -104,35 +90,59 @@ final class Expectations {
         }
     }
 
-    /**
-     * Returns the checks of the data or tags that a call reads. The pages are split into runs with the same possible
-     * contents. Within such a run, the granules are split into runs with the same allowed values. Each of these gets a
-     * check, such as "in pages 0 to 3, granules 1 to 255 have tag 0 or 5".
-     */
-    private static List<ReproducerCheck> readChecks(Memory memory, int callNumber, Call call, Content.Field field) {
-        ReproducerCheck.ObservedField observed =
-                field == Content.Field.TAG ? ReproducerCheck.ObservedField.TAG : ReproducerCheck.ObservedField.DATA;
-        // A call reads either the one granule that it names, or whole pages.
-        int granuleCount = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-        IntFunction<Set<Content>> contentsOfPage = page -> visibleContents(memory, call, page, field);
+    /** Predicts the fault, or {@code NONE}, for each page that the call accesses. */
+    private List<Fault> faultOfEachPage() {
+        int accessedPages = call.type().isMemoryAccess() ? call.len() : 0;
+        return IntStream.range(0, accessedPages).mapToObj(this::predictFault).toList();
+    }
+
+    private Fault predictFault(int page) {
+        if (!call.type().takes(Arg.VA)) {
+            // An access without an address, such as a read of a file, cannot fault.
+            return Fault.NONE;
+        }
+        // A ptrace write needs only a readable VMA.
+        Vma.Flag needed = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
+        return memory.vma(call.mm(), call.va() + page).permits(needed) ? Fault.NONE : Fault.SIGSEGV;
+    }
+
+    /** Returns checks such as "pages 0 to 3 do not fault" and "page 4 faults". The kind of fault is left open. */
+    private List<ReproducerCheck> faultChecks(List<Fault> faults) {
         List<ReproducerCheck> checks = new ArrayList<>();
-        for (Run<Set<Content>> pages : splitIntoRuns(/* from= */ 0, call.len(), contentsOfPage)) {
-            IntFunction<List<Long>> valuesOfGranule = granule -> pages.value().stream()
-                    .map(content -> (long) content.get(field, granule))
-                    .distinct()
-                    .sorted()
-                    .toList();
-            for (Run<List<Long>> granules : splitIntoRuns(call.get(Arg.GRANULE), granuleCount, valuesOfGranule)) {
+        for (Group<Fault> pages : groupEqualNeighbours(/* from= */ 0, faults.size(), faults::get)) {
+            Rule rule = pages.value() == Fault.NONE ? Rule.ONE_OF : Rule.NONE_OF;
+            Span granule = Span.of(call.get(Arg.GRANULE));
+            checks.add(new ReproducerCheck(callNumber, ObservedField.FAULT, pages.span(), granule, rule, NO_FAULT));
+        }
+        return checks;
+    }
+
+    /**
+     * Returns the checks of the data or of the tags, such as "in pages 0 to 3, granules 1 to 255 have tag 0 or 5".
+     * There are none if the call does not read that field.
+     */
+    private List<ReproducerCheck> contentChecks(Content.Field field) {
+        if (!call.type().readsMapped(field)) {
+            return List.of();
+        }
+        ObservedField observed = field == Content.Field.TAG ? ObservedField.TAG : ObservedField.DATA;
+        List<ReproducerCheck> checks = new ArrayList<>();
+        for (Group<Set<Content>> pages : pagesByPossibleContents(field)) {
+            for (Group<List<Long>> granules : granulesByAllowedValues(pages.value(), field)) {
                 List<Long> allowed = granules.value();
-                checks.add(new ReproducerCheck(
-                        callNumber, observed, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, allowed));
+                checks.add(
+                        new ReproducerCheck(callNumber, observed, pages.span(), granules.span(), Rule.ONE_OF, allowed));
             }
         }
         return checks;
     }
 
+    private List<Group<Set<Content>>> pagesByPossibleContents(Content.Field field) {
+        return groupEqualNeighbours(/* from= */ 0, call.len(), page -> possibleContents(page, field));
+    }
+
     /** The contents that a read may find in one of its pages. Tags read as 0 in a VMA without MTE. */
-    private static Set<Content> visibleContents(Memory memory, Call call, int page, Content.Field field) {
+    private Set<Content> possibleContents(int page, Content.Field field) {
         int va = call.va() + page;
         if (field == Content.Field.TAG && !memory.vma(call.mm(), va).has(Vma.Flag.MTE)) {
             return Set.of(Content.ZERO);
@@ -140,9 +150,24 @@ final class Expectations {
         return memory.possibleContents(call.mm(), va);
     }
 
-    /** Splits a range of indices into the longest runs with equal values. */
-    private static <T extends Object> List<Run<T>> splitIntoRuns(int from, int count, IntFunction<T> valueAt) {
-        List<Run<T>> runs = new ArrayList<>();
+    private List<Group<List<Long>>> granulesByAllowedValues(Set<Content> contents, Content.Field field) {
+        // A call reads either the one granule that it names, or whole pages.
+        int granuleCount = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
+        int firstGranule = call.get(Arg.GRANULE);
+        return groupEqualNeighbours(firstGranule, granuleCount, granule -> allowedValues(contents, field, granule));
+    }
+
+    private static List<Long> allowedValues(Set<Content> contents, Content.Field field, int granule) {
+        return contents.stream()
+                .map(content -> (long) content.get(field, granule))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** Groups consecutive indices with equal values. The values 7, 7, 2 from index 0 give the spans 0-1 and 2-2. */
+    private static <T extends Object> List<Group<T>> groupEqualNeighbours(int from, int count, IntFunction<T> valueAt) {
+        List<Group<T>> groups = new ArrayList<>();
         int next = from;
         while (next < from + count) {
             int first = next++;
@@ -150,8 +175,8 @@ final class Expectations {
             while (next < from + count && value.equals(valueAt.apply(next))) {
                 next++;
             }
-            runs.add(new Run<>(new ReproducerCheck.Span(first, next - 1), value));
+            groups.add(new Group<>(new Span(first, next - 1), value));
         }
-        return runs;
+        return groups;
     }
 }

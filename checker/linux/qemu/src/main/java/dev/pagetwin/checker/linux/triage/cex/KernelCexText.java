@@ -8,17 +8,14 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
@@ -26,10 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Formats a kernel counterexample, a test program with its failure, as plain text that fits in a mail. The text has a
- * title, the numbered calls, the failure, and a legend of the calls. A "!" marks the failing call.
- *
- * <p>A program consists of <i>steps</i>. A step is one call or a race. In a race, a first call is preempted after a
- * delay, and further calls run in a second thread. A race is shown in two columns, one for each thread.
+ * title, the numbered calls (from {@link CallListing}), the failure, and a legend of the calls.
  */
 public final class KernelCexText {
     /** The advice for a failure that is {@link Failure#mayBeSecurityBug()}. */
@@ -40,14 +34,8 @@ public final class KernelCexText {
     /** The column at which the text is wrapped. */
     static final int WIDTH = 78;
 
-    /** The width of each of the two columns of a race. */
-    private static final int COLUMN_WIDTH = (WIDTH - " | ".length()) / 2;
-
     /** The column at which the meanings in the legend begin. */
     private static final int LEGEND_INDENT = 16;
-
-    /** The two source locations of a race, when neither is known; see {@link #races}. */
-    private static final List<String> UNKNOWN_LOCATIONS = List.of("", "");
 
     private KernelCexText() {}
 
@@ -55,21 +43,15 @@ public final class KernelCexText {
      * Formats a counterexample in 78 columns. Only the replay command may be longer, since it has to survive copying.
      */
     public static List<String> lines(KernelCex cex) {
-        Program program = cex.finding().program();
-        Failure failure = cex.finding().failure();
+        Finding finding = cex.finding();
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         lines.add("");
-        lines.addAll(earlierProgramLines(cex.finding()));
-        lines.addAll(failingProgramLines(cex.finding()));
-        List<Program> earlier = cex.finding().earlier();
+        lines.addAll(earlierProgramLines(finding));
+        lines.addAll(failingProgramLines(finding));
         lines.add("");
-        String heading = earlier.isEmpty() ? "FAIL: " : "FAIL in program " + (earlier.size() + 1) + ": ";
-        // A CHANGE only says that the patched kernel behaves differently, so it is not headed "FAIL".
-        lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : heading, failure.text()));
-        failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
-        failure.detailWithRaceStacks().lines().forEach(line -> lines.addAll(wrap("      ", line)));
-        lines.addAll(legendLines(program));
-        lines.addAll(securityAdvice(failure));
+        lines.addAll(failureLines(finding));
+        lines.addAll(legendLines(finding.program()));
+        lines.addAll(securityAdvice(finding.failure()));
         lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
         return lines;
     }
@@ -88,45 +70,51 @@ public final class KernelCexText {
 
     /** Formats the failing program, which is the last one: its heading, its settings and its numbered calls. */
     private static List<String> failingProgramLines(Finding finding) {
-        Program program = finding.program();
-        Failure failure = finding.failure();
         List<String> lines =
                 new ArrayList<>(KernelCex.heading(finding, finding.earlier().size()));
-        lines.addAll(wrap("      ", program.setup().toString()));
-        int number = 1;
-        for (Step step : program.steps()) {
-            if (step.isRace()) {
-                lines.addAll(raceLines(step, number, failure, UNKNOWN_LOCATIONS));
-            } else {
-                lines.addAll(callLines(step.first(), number, failure, WIDTH));
-            }
-            number += step.calls().size();
-        }
+        lines.addAll(wrap("      ", finding.program().setup().toString()));
+        lines.addAll(new CallListing(finding).allCalls());
         return lines;
+    }
+
+    private static List<String> failureLines(Finding finding) {
+        Failure failure = finding.failure();
+        List<String> lines = new ArrayList<>(wrap(failureHeading(finding), failure.text()));
+        failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
+        failure.detailWithRaceStacks().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+        return lines;
+    }
+
+    private static String failureHeading(Finding finding) {
+        if (finding.failure().kind() == Failure.Kind.CHANGE) {
+            // The patched kernel merely behaves differently, which is not called a failure.
+            return "";
+        }
+        int programs = finding.programs().size();
+        return programs == 1 ? "FAIL: " : "FAIL in program " + programs + ": ";
     }
 
     /**
      * Formats a counterexample for a mail from which {@link KernelMail} can extract it again. The mail contains the
      * .cex file, so the calls and the stack are not listed a second time.
      *
-     * @param pages lines that say how the program's pages differ between the kernels without and with the patch
+     * @param pageDifferences lines that say how the program's pages differ without and with the patch
      */
-    public static List<String> forMail(KernelCex cex, List<String> pages) {
+    public static List<String> forMail(KernelCex cex, List<String> pageDifferences) {
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         cex.finding().failure().rationale().forEach(line -> lines.addAll(wrap("  ", line)));
         if (!cex.finding().earlier().isEmpty()) {
             lines.add("");
-            lines.addAll(
-                    wrap(
-                            "",
-                            "Its programs run in one boot. Only the last one fails, and the number of a call refers to that one."));
+            lines.addAll(wrap(
+                    "",
+                    "Its programs run in one boot. Only the last one fails, and the number of a call refers to that one."));
         }
         lines.addAll(
                 List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));
         KernelCex withoutLocalPaths = cex.withoutHostPaths();
         withoutLocalPaths.print().lines().forEach(lines::add);
         lines.add("");
-        lines.addAll(pages);
+        lines.addAll(pageDifferences);
         lines.addAll(legendLines(cex.finding().program()));
         lines.addAll(securityAdvice(cex.finding().failure()));
         return lines;
@@ -140,10 +128,12 @@ public final class KernelCexText {
 
     /** The warning not to publish, if the failure may be a security bug. */
     private static List<String> securityAdvice(Failure failure) {
-        return failure.mayBeSecurityBug()
-                ? Stream.concat(Stream.of(""), wrap("", SECURITY_ADVICE).stream())
-                        .toList()
-                : List.of();
+        List<String> lines = new ArrayList<>();
+        if (failure.mayBeSecurityBug()) {
+            lines.add("");
+            lines.addAll(wrap("", SECURITY_ADVICE));
+        }
+        return lines;
     }
 
     /** The calls and arguments that a program uses, with their meanings. */
@@ -164,6 +154,7 @@ public final class KernelCexText {
         return legend;
     }
 
+    /** The kernel's name and the failure's title, in one line. */
     public static String title(KernelCex cex) {
         return kernelName(cex) + ": " + cex.finding().failure().title();
     }
@@ -197,65 +188,10 @@ public final class KernelCexText {
      *     is an empty string.
      */
     public static List<String> races(Finding finding, IntFunction<List<String>> locations) {
-        List<String> lines = new ArrayList<>();
-        int index = 0;
-        for (Step step : finding.program().steps()) {
-            // A sleep is not preempted in the middle of any work, so its race has nothing to show.
-            boolean isRaceToShow = step.isRace() && step.first().type() != CallType.SLEEP;
-            if (isRaceToShow) {
-                lines.addAll(raceLines(step, index + 1, finding.failure(), locations.apply(index)));
-            }
-            index += step.calls().size();
-        }
-        return lines;
+        return new CallListing(finding).races(locations);
     }
 
-    /** The lines that name a source location in the left column; none if it is not known. */
-    private static List<String> locationLines(String verb, String location) {
-        return location.isEmpty()
-                ? List.of()
-                : Wrap.words("      ", verb + location, COLUMN_WIDTH).stream()
-                        .map(line -> columns(line, ""))
-                        .toList();
-    }
-
-    /**
-     * Formats one race. The first call is on the left, and the calls that run while it is preempted are on the right.
-     *
-     * @param number the number of the first call
-     * @param locations where the first call was preempted and where it goes on; see {@link #races}
-     */
-    private static List<String> raceLines(Step step, int number, Failure failure, List<String> locations) {
-        String divider = "-".repeat(COLUMN_WIDTH) + "-+-" + "-".repeat(COLUMN_WIDTH);
-        List<String> lines = new ArrayList<>(List.of(divider, columns("      thread 1", "      thread 2"), divider));
-        callLines(step.first(), number, failure, COLUMN_WIDTH).forEach(line -> lines.add(columns(line, "")));
-        String preemptedAfter = locations.get(0);
-        String goesOnTo = locations.get(1);
-        lines.addAll(locationLines("preempted after ", preemptedAfter));
-        lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
-        for (int i = 1; i < step.calls().size(); i++) {
-            callLines(step.calls().get(i), number + i, failure, COLUMN_WIDTH)
-                    .forEach(line -> lines.add(columns("      ...", line)));
-        }
-        lines.addAll(locationLines("goes on to ", goesOnTo));
-        lines.add(divider);
-        return lines;
-    }
-
-    /** Formats a call with its number, and with a "!" if it is the failing call. */
-    private static List<String> callLines(Call call, int number, Failure failure, int width) {
-        return Wrap.words(
-                String.format(Locale.ROOT, "%s%3d  ", number == failure.call() ? "!" : " ", number),
-                call.toString(),
-                width);
-    }
-
-    /** One line of a race, with a text for each thread. */
-    private static String columns(String left, String right) {
-        return (pad(left, COLUMN_WIDTH) + " | " + right).stripTrailing();
-    }
-
-    private static String pad(String text, int width) {
+    static String pad(String text, int width) {
         return text + " ".repeat(Math.max(0, width - text.length()));
     }
 

@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </pre>
  */
 public final class KernelMail {
-    /** Matches a line that begins as the lines of a counterexample do. Other text continues a line that was wrapped. */
-    private static final Pattern START_OF_LINE = Pattern.compile("---" // a separator
+    /** Matches a line of a counterexample. Any other text is taken as the rest of a line that a mailer has wrapped. */
+    private static final Pattern COUNTEREXAMPLE_LINE = Pattern.compile("---" // a separator
             + "|\\|.*" // a line of the failure's details, which starts with "|"
             + "|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*" // a field and its value
             + "| *setup\\b.*" // the settings of a program
@@ -66,8 +66,8 @@ public final class KernelMail {
                 Matcher header = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
                 if (header.matches()) {
                     // The text before "cex syscalls", such as "> ".
-                    String quote = String.valueOf(header.group(1));
-                    return unquote(name, mailLines, i, quote);
+                    String quotePrefix = String.valueOf(header.group(1));
+                    return unquote(name, mailLines, i, quotePrefix);
                 }
             }
         }
@@ -84,21 +84,21 @@ public final class KernelMail {
 
     /**
      * Parses the counterexample that starts at index {@code first} of a mail's lines. Only the lines that start with
-     * {@code quote} belong to it, and other lines count as blank. Once the field "message" has been read, the next
-     * {@link #END_OF_BLOCK} ends the counterexample.
+     * {@code quotePrefix} belong to it, and other lines count as blank. Once the field "message" has been read, the
+     * next {@link #END_OF_BLOCK} ends the counterexample.
      */
-    private static KernelCex unquote(String name, List<String> mailLines, int first, String quote) {
+    private static KernelCex unquote(String name, List<String> mailLines, int first, String quotePrefix) {
         List<String> lines = new ArrayList<>();
         List<Integer> mailLineNumbers = new ArrayList<>();
         boolean hasMessage = false;
         for (int i = first; i < mailLines.size(); i++) {
-            String line = mailLines.get(i).startsWith(quote)
-                    ? mailLines.get(i).substring(quote.length()).stripTrailing()
+            String line = mailLines.get(i).startsWith(quotePrefix)
+                    ? mailLines.get(i).substring(quotePrefix.length()).stripTrailing()
                     : "";
             if (hasMessage && line.matches(END_OF_BLOCK)) {
                 break;
             }
-            if (lines.isEmpty() || START_OF_LINE.matcher(line).matches()) {
+            if (lines.isEmpty() || COUNTEREXAMPLE_LINE.matcher(line).matches()) {
                 lines.add(line);
                 mailLineNumbers.add(i + 1);
                 hasMessage |= line.startsWith("message");

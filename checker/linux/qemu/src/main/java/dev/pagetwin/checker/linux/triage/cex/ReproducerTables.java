@@ -103,17 +103,21 @@ record ReproducerTables(
      * sets only the arguments that differ from their defaults.
      */
     private String programRows() {
-        StringBuilder text = new StringBuilder();
-        for (int i = 0; i <= program.calls().size(); i++) {
-            Call call = i == 0 ? program.setup() : program.calls().get(i - 1);
-            text.append("\t[" + i + "] = { .type = CALL_" + call.type());
-            call.type().args().stream()
-                    .filter(call::has)
-                    .forEach(arg ->
-                            text.append(", ." + Output.lowerCaseName(arg) + " = " + cConstant(arg, call.get(arg))));
-            text.append(" },\n");
+        StringBuilder text = new StringBuilder(programRow(0, program.setup()));
+        for (int number = 1; number <= program.calls().size(); number++) {
+            text.append(programRow(number, program.calls().get(number - 1)));
         }
         return text.toString();
+    }
+
+    private static String programRow(int index, Call call) {
+        StringBuilder text = new StringBuilder("\t[" + index + "] = { .type = CALL_" + call.type());
+        for (Arg arg : call.type().args()) {
+            if (call.has(arg)) {
+                text.append(", ." + Output.lowerCaseName(arg) + " = " + cConstant(arg, call.get(arg)));
+            }
+        }
+        return text.append(" },\n").toString();
     }
 
     /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */

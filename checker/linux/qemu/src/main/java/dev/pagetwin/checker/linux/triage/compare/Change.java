@@ -21,16 +21,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One way in which a patched kernel behaves differently from the base, the kernel without the patch. A report has an
  * entry for each change.
  *
- * <p>An <i>observable</i> is something that a process can see, such as a call's result or a counter. A
- * {@link Transition} is one call, made in one state of memory. A change groups all transitions in which the same
- * observable differs between the kernels. The report shows only one of them, the <i>example</i>: the shortest
- * transition whose difference a second run has confirmed.
+ * <p>A change is about one <i>observable</i>: something that a process can see, such as a call's result or a counter.
+ * The observable usually differs in many {@link Transition}s, each of which is one call, made in one state of memory.
+ * The report shows only one short transition, the <i>example</i>.
  *
- * @param difference how the observable differs in the example
+ * @param difference the observable, with its value on each kernel in the example
  * @param state the state of memory after the example's call
- * @param program the calls that build the example's state, and then the example's call
- * @param counterexample that program followed by calls that read the observables, for a replay
- * @param transitions all transitions of the group
+ * @param program the calls that set memory up for the example, and then the example's call
+ * @param counterexample the example in a form that can be saved and replayed
+ * @param transitions all transitions in which the observable differs
  * @param otherObservableNames the names of the other observables that differ in the example
  */
 public record Change(
@@ -45,45 +44,56 @@ public record Change(
      * Creates the change of one observable.
      *
      * @param differences the confirmed differences of the example
-     * @param members all transitions in which the observable differs
+     * @param transitions all transitions in which the observable differs
      */
     static Change of(
             Capabilities kernel,
             String observable,
             Transition example,
             List<Difference> differences,
-            List<Transition> members) {
-        Difference shown = findDifference(differences, observable).orElseThrow();
-        Program withObservingCalls = example.addressSpaceAfter(kernel).comparisonProgram();
-        int callNumber = example.program().calls().size();
-        Finding counterexample = counterexample(withObservingCalls, callNumber, shown);
+            List<Transition> transitions) {
+        Difference difference = findDifference(differences, observable).orElseThrow();
         return new Change(
-                shown,
+                difference,
                 example.after(),
                 example.program(),
-                counterexample,
-                members,
-                otherObservables(differences, shown));
+                toCounterexample(kernel, example, difference),
+                transitions,
+                namesOfOthers(differences, observable));
     }
 
-    /** Describes a difference as a failure of the call with this number, counted from 1, so that it can be replayed. */
-    private static Finding counterexample(Program whole, int callNumber, Difference shown) {
-        String message = "is " + shown.now() + ", was " + shown.was();
+    /** The first difference in an observable of this name. */
+    static Optional<Difference> findDifference(List<Difference> differences, String observable) {
+        return differences.stream()
+                .filter(difference -> difference.observable().name().equals(observable))
+                .findFirst();
+    }
+
+    /**
+     * Puts the example in a form that can be replayed. A replay needs a program and a failure. The program is the
+     * example's, followed by calls that read the observables. The difference poses as a failure of the example's call,
+     * with the observable as the failure's subject.
+     */
+    private static Finding toCounterexample(Capabilities kernel, Transition example, Difference difference) {
+        Program withObservingCalls = example.addressSpaceAfter(kernel).comparisonProgram();
+        // Calls are numbered from 1, and the example's call is the last of its program.
+        int callNumber = example.program().calls().size();
+        String message = "is " + difference.now() + ", was " + difference.was();
         Failure failure = new Failure(
                 Failure.Kind.CHANGE,
-                /* subject= */ shown.observable().toString(),
+                /* subject= */ difference.observable().toString(),
                 callNumber,
                 message,
                 /* detail= */ "",
                 /* mismatch= */ null,
                 /* amount= */ 0);
-        return new Finding(whole, failure);
+        return new Finding(withObservingCalls, failure);
     }
 
-    private static SortedSet<String> otherObservables(List<Difference> differences, Difference shown) {
+    private static SortedSet<String> namesOfOthers(List<Difference> differences, String observable) {
         SortedSet<String> others = new TreeSet<>();
         differences.forEach(difference -> others.add(difference.observable().name()));
-        others.remove(shown.observable().name());
+        others.remove(observable);
         return others;
     }
 
@@ -93,16 +103,16 @@ public record Change(
      */
     public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();
-        // The failure's call is the call that behaves differently. The prefix has the calls before it.
-        Program prefix = ProgramSlice.through(whole, counterexample.failure().call() - 1);
-        if (prefix.equals(whole)) {
+        int differingCall = counterexample.failure().call();
+        Program beforeCall = ProgramSlice.through(whole, differingCall - 1);
+        if (beforeCall.equals(whole)) {
             // The program ends before that call, so there is nothing to observe.
             return null;
         }
         String observable = counterexample.failure().subject();
         try (Runner runner = new Runner(kernel)) {
             MeteredKernel metered = new MeteredKernel(runner, /* listener= */ unused -> {});
-            MeteredKernel.Observed seen = metered.observe(/* earlier= */ null, prefix, whole);
+            MeteredKernel.Observed seen = metered.observe(/* earlier= */ null, beforeCall, whole);
             return seen.outcome().failure() == null ? seen.behaviour().value(observable) : null;
         }
     }
@@ -117,12 +127,5 @@ public record Change(
     /** Identifies the change across runs. */
     public String signature() {
         return "behaviour change: " + String.join(", ", observableNames());
-    }
-
-    /** The first difference in an observable of this name. */
-    static Optional<Difference> findDifference(List<Difference> differences, String observable) {
-        return differences.stream()
-                .filter(difference -> difference.observable().name().equals(observable))
-                .findFirst();
     }
 }

@@ -1,18 +1,14 @@
 package dev.pagetwin.checker.linux.triage.compare;
 
-import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
 import dev.pagetwin.checker.linux.guest.observe.Observable.Category;
 import dev.pagetwin.checker.linux.search.Transition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,25 +26,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class ChangeGrouping {
-    /** Stands in for an observable's process and page, so that it is counted together for all processes and pages. */
-    private static final String ANY_PLACE = "";
-
     private final Comparer comparer;
 
     /** The transitions that are in no change yet, shortest first. */
     private final List<Transition> ungrouped;
 
-    /** For each transition that was run again, the differences that the new runs have confirmed. */
-    private final Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
-
-    /** The observables that an earlier change has reported, and that are now ignored in every transition. */
-    private final Set<String> reportedObservables = new HashSet<>();
-
-    private int noisyTransitions;
+    private final UnreportedDifferences differences;
 
     ChangeGrouping(Comparer comparer, List<Transition> transitions) {
         this.comparer = comparer;
         this.ungrouped = new ArrayList<>(transitions);
+        this.differences = new UnreportedDifferences(comparer);
     }
 
     List<Change> group() {
@@ -64,25 +52,33 @@ final class ChangeGrouping {
 
     /** The number of transitions in which {@link #group} has found noise. */
     int noisyTransitions() {
-        return noisyTransitions;
+        return differences.noisyTransitions();
     }
 
     /** Step 1: returns the name of the observable for the next change, or null if no difference is left. */
     private @Nullable String nextObservable() {
-        ungrouped.removeIf(transition -> remainingDifferences(transition).isEmpty());
-        // Count the transitions for each observable, whichever process or page it is seen in.
-        Map<Observable, Integer> counts = new LinkedHashMap<>();
-        for (Transition transition : ungrouped) {
-            remainingDifferences(transition).stream()
-                    .map(Difference::observable)
-                    .map(observable -> new Observable(observable.category(), observable.name(), ANY_PLACE))
-                    .distinct()
-                    .forEach(anywhere -> counts.merge(anywhere, 1, Integer::sum));
-        }
+        ungrouped.removeIf(transition -> differences.of(transition).isEmpty());
+        Map<Observable, Integer> counts = countTransitionsPerObservable();
         Comparator<Observable> order = Comparator.comparingInt(ChangeGrouping::rank)
                 .thenComparingInt(observable -> -counts.getOrDefault(observable, 0))
                 .thenComparing(Observable::category);
         return counts.isEmpty() ? null : Collections.min(counts.keySet(), order).name();
+    }
+
+    private Map<Observable, Integer> countTransitionsPerObservable() {
+        Map<Observable, Integer> counts = new LinkedHashMap<>();
+        for (Transition transition : ungrouped) {
+            differences.of(transition).stream()
+                    .map(difference -> withoutPlace(difference.observable()))
+                    .distinct()
+                    .forEach(observable -> counts.merge(observable, 1, Integer::sum));
+        }
+        return counts;
+    }
+
+    /** Drops an observable's process and page, so that it is counted together for all processes and pages. */
+    private static Observable withoutPlace(Observable observable) {
+        return new Observable(observable.category(), observable.name(), "");
     }
 
     /** Results come first and data second. All other categories share the third rank. */
@@ -101,8 +97,9 @@ final class ChangeGrouping {
     private List<Transition> transitionsDifferingIn(String observable) {
         List<Transition> members = new ArrayList<>();
         for (Transition transition : ungrouped) {
-            if (members.isEmpty() && differsIn(transition, observable)) {
-                rerunToDropNoise(transition);
+            boolean isConfirmed = !members.isEmpty();
+            if (!isConfirmed && differsIn(transition, observable)) {
+                differences.rerunToDropNoise(transition);
             }
             // The rerun may have shown that the difference was noise.
             if (differsIn(transition, observable)) {
@@ -114,11 +111,8 @@ final class ChangeGrouping {
 
     /** Step 3: creates a {@link Change} from these transitions, and removes what it covers from the grouping. */
     private Change extractChange(String observable, List<Transition> members) {
-        // The report shows one example. Use a simplified form of the shortest member, if that confirms the difference.
-        Transition simplest = comparer.simplify(members.get(0), observable);
-        rerunToDropNoise(simplest);
-        Transition example = differsIn(simplest, observable) ? simplest : members.get(0);
-        Change change = Change.of(comparer.features(), observable, example, remainingDifferences(example), members);
+        Transition example = chooseExample(members.get(0), observable);
+        Change change = Change.of(comparer.features(), observable, example, differences.of(example), members);
         if (hasMajorDifference(example)) {
             ungrouped.removeIf(transition -> differsIn(transition, observable));
         } else {
@@ -126,39 +120,25 @@ final class ChangeGrouping {
             // removing all members could hide a major difference. Keep the members that have one, and from now on
             // ignore the observables that this change reports.
             ungrouped.removeIf(transition -> differsIn(transition, observable) && !hasMajorDifference(transition));
-            reportedObservables.addAll(change.observableNames());
+            differences.markReported(change.observableNames());
         }
         return change;
     }
 
-    /** Runs a transition again, unless that was done before, and records which of its differences are confirmed. */
-    private void rerunToDropNoise(Transition transition) {
-        if (confirmed.containsKey(transition)) {
-            return;
-        }
-        List<Difference> real = comparer.confirmedDifferences(transition);
-        confirmed.put(transition, real);
-        if (real.size() < transition.differences().size() && !comparer.stop().shouldStop()) {
-            noisyTransitions++;
-        }
-    }
-
-    /** The differences of a transition, except those that were found to be noise or are already reported. */
-    private List<Difference> remainingDifferences(Transition transition) {
-        return confirmed.getOrDefault(transition, transition.differences()).stream()
-                .filter(difference ->
-                        !reportedObservables.contains(difference.observable().name()))
-                .toList();
+    /** The transition for the report: a simplified form of the shortest, if that confirms the difference. */
+    private Transition chooseExample(Transition shortest, String observable) {
+        Transition simplified = comparer.simplify(shortest, observable);
+        differences.rerunToDropNoise(simplified);
+        return differsIn(simplified, observable) ? simplified : shortest;
     }
 
     private boolean differsIn(Transition transition, String observable) {
-        return Change.findDifference(remainingDifferences(transition), observable)
-                .isPresent();
+        return differences.include(transition, observable);
     }
 
     /** Whether a transition differs in a call's result, in data or in the state of a page. */
     private boolean hasMajorDifference(Transition transition) {
-        return remainingDifferences(transition).stream()
+        return differences.of(transition).stream()
                 .map(difference -> difference.observable().category())
                 .anyMatch(category ->
                         category == Category.RESULT || category == Category.DATA || category == Category.PAGE_STATE);

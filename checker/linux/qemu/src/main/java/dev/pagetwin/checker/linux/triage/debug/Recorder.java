@@ -29,15 +29,11 @@ public final class Recorder {
      * The functions at which the plugin reads log messages. printk calls them from another file, so they are never
      * inlined.
      */
-    private static final Map<String, Hooks.Kind> PRINTK = Map.of(
-            "prb_reserve",
-            Hooks.Kind.RESERVE,
-            "prb_reserve_in_last",
-            Hooks.Kind.RESERVE,
-            "prb_commit",
-            Hooks.Kind.COMMIT,
-            "prb_final_commit",
-            Hooks.Kind.COMMIT);
+    private static final Map<String, Hooks.Kind> PRINTK = Map.ofEntries(
+            Map.entry("prb_reserve", Hooks.Kind.RESERVE),
+            Map.entry("prb_reserve_in_last", Hooks.Kind.RESERVE),
+            Map.entry("prb_commit", Hooks.Kind.COMMIT),
+            Map.entry("prb_final_commit", Hooks.Kind.COMMIT));
 
     /** The functions at which the plugin takes the stack of an interrupted call, for {@link #preemption}. */
     private static final Map<String, Hooks.Kind> INTERRUPT_HANDLERS =
@@ -111,10 +107,10 @@ public final class Recorder {
         if (handlers.isEmpty() || !runEarlierPrograms(runner, programs)) {
             return null;
         }
-        List<Hooks.InterruptedStack> entries = runner.vm()
+        List<Hooks.InterruptedStack> stacks = runner.vm()
                 .run(last(programs), new Hooks(handlers, call, /* onWaitForGdb= */ () -> {}))
                 .interruptedStacks();
-        return entries.isEmpty() ? null : Preemption.of(entries.get(0), functionByStart);
+        return stacks.isEmpty() ? null : Preemption.of(stacks.get(0), functionByStart);
     }
 
     /** Records the kernel log. */

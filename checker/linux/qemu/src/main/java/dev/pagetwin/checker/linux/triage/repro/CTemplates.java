@@ -1,27 +1,19 @@
 package dev.pagetwin.checker.linux.triage.repro;
 
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * The C fragments for a {@link ShortReproducer}, a small generated C program that reproduces a failure. They are in two
- * resources, each of which begins with a description of its format:
+ * The C templates for the calls of a test program. A {@link ShortReproducer}, a small generated C program that
+ * reproduces a failure, is made from them. They are the rows of the resource {@code calls.txt}, such as
+ * {@code ldg => load_tag({at})}.
  *
- * <ul>
- *   <li>{@code calls.txt} has the C expression for each call, in rows such as {@code ldg => load_tag({at})}.
- *   <li>{@code helpers.txt} has the includes and functions that these need, in blocks with a heading such as
- *       {@code == open fcntl}. A program gets a block if it uses one of the names in the heading.
- * </ul>
- *
- * <p>Both contain placeholders in braces, whose values come from {@link Placeholders}.
+ * <p>A name in braces is a placeholder. {@link #fill} replaces it with a value from {@link Placeholders}.
  */
 final class CTemplates {
     /** A placeholder with no other inside it: {@code {name}}, or {@code {name:a;b}} with alternatives. */
@@ -33,23 +25,15 @@ final class CTemplates {
             .map(Row::parse)
             .toList();
 
-    /** The blocks of helpers.txt. The text before the first heading describes the format, and is skipped. */
-    private static final List<Helper> HELPERS = Stream.of(
-                    Resource.text(CTemplates.class, "helpers.txt").split("\n== "))
-            .skip(1)
-            .map(Helper::parse)
-            .toList();
-
     /**
-     * A line of calls.txt.
+     * A line of calls.txt, in the format {@code CALL,CALL CONDITION => CODE}. The condition is optional.
      *
      * @param calls the names of the calls that the row is for, or {@code *} for all
-     * @param condition limits the row to some of these calls: {@code sealed} means that this argument does not have its
-     *     default value, and {@code file=text} that it has this value. Empty if there is no condition.
+     * @param condition {@code file=text} limits the row to calls whose argument "file" is "text". A bare name, such as
+     *     {@code sealed}, limits it to calls in which that argument is not at its default. Empty for no condition.
      */
     private record Row(List<String> calls, String condition, String code) {
         static Row parse(String line) {
-            // The format is "CALL,CALL CONDITION => CODE", where the condition is optional.
             String[] sides = line.split(" +=> ?", 2);
             String[] callsAndCondition = sides[0].split(" ");
             String condition = callsAndCondition.length > 1 ? callsAndCondition[1] : "";
@@ -66,35 +50,6 @@ final class CTemplates {
         private boolean meetsCondition(Call call, Arg arg) {
             boolean namesGivenArgument = condition.equals(arg.text()) && call.has(arg);
             return namesGivenArgument || condition.equals(arg.text() + "=" + arg.text(call.get(arg)));
-        }
-    }
-
-    /**
-     * A block of helpers.txt.
-     *
-     * @param namePattern matches the identifiers that make a program need this code, such as {@code open|fcntl}
-     * @param condition the placeholder after "if" or "unless" in the heading; empty if the block has no condition
-     * @param whenSet true for "if", where the placeholder must be 1; false for "unless", where it must be 0
-     */
-    private record Helper(String namePattern, String condition, boolean whenSet, String code) {
-        static Helper parse(String block) {
-            // The heading is a list of names, optionally followed by "if PLACEHOLDER" or "unless PLACEHOLDER".
-            String[] headingAndCode = block.split("\n", 2);
-            String heading = headingAndCode[0];
-            String[] namesAndCondition = heading.split(" (if|unless) ");
-            return new Helper(
-                    /* namePattern= */ namesAndCondition[0].replace(' ', '|'),
-                    /* condition= */ namesAndCondition.length > 1 ? namesAndCondition[1] : "",
-                    /* whenSet= */ heading.contains(" if "),
-                    /* code= */ headingAndCode[1]);
-        }
-
-        boolean applies(Map<String, Object> values) {
-            if (condition.isEmpty()) {
-                return true;
-            }
-            boolean isSet = String.valueOf(values.get(condition)).equals("1");
-            return isSet == whenSet;
         }
     }
 
@@ -117,32 +72,6 @@ final class CTemplates {
         return rows;
     }
 
-    /**
-     * Returns the blocks of helpers.txt that some code needs, in the order of the file. A block may use earlier blocks,
-     * so the blocks are chosen from the last to the first.
-     */
-    static List<String> helpersNeededBy(String code, Map<String, Object> values) {
-        List<String> needed = new ArrayList<>();
-        for (int i = HELPERS.size() - 1; i >= 0; i--) {
-            Helper helper = HELPERS.get(i);
-            // The list's toString() is good enough here, since the text is only searched for identifiers.
-            String codeAndChosenHelpers = code + needed;
-            if (helper.applies(values) && usesIdentifier(codeAndChosenHelpers, helper.namePattern())) {
-                needed.add(0, fill(helper.code(), values) + "\n");
-            }
-        }
-        return needed;
-    }
-
-    /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
-    static boolean usesIdentifier(String code, String names) {
-        // A helper's lines that start with "-- " are not C. They go into the comment at the top of the reproducer.
-        String withoutNotes = code.replaceAll("(?m)^-- .*", "");
-        return Pattern.compile("\\b(" + names + ")\\b")
-                .matcher(Lexer.blank(withoutNotes, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL))
-                .find();
-    }
-
     /** Replaces the placeholders, the innermost first. */
     static String fill(String template, Map<String, Object> values) {
         String text = PLACEHOLDER
@@ -152,9 +81,13 @@ final class CTemplates {
     }
 
     /**
-     * Returns the text for a placeholder. For {@code {len}}, that is the value of "len". With alternatives, as in
-     * {@code {mte:a;b}}, the value of "mte" is an index: 0 gives "a", and 1 gives "b". An index that is too large gives
-     * the last alternative.
+     * Returns the text for one placeholder:
+     *
+     * <ul>
+     *   <li>{@code {len}} gives the value of "len".
+     *   <li>{@code {mte:a;b}} gives "a" if the value of "mte" is 0, and else "b". In general the value is an index into
+     *       the alternatives, and an index that is too large gives the last.
+     * </ul>
      */
     private static String expand(String placeholder, Map<String, Object> values) {
         String[] parts = placeholder.substring(1, placeholder.length() - 1).split("[:;]", -1);

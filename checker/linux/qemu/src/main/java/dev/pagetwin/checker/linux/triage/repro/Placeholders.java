@@ -25,10 +25,7 @@ final class Placeholders {
     private static final String TAKES_TAGGED_POINTER =
             "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
 
-    /**
-     * A test program always uses 256 granules of a page, as many as a page of this size has. In a larger page, the C
-     * macro {@code GRANULE} spreads these 256 granules evenly over the page.
-     */
+    /** The smallest page size. Such a page has 256 granules. */
     private static final int SMALLEST_PAGE_SIZE = 4096;
 
     /** Matches a character that may not appear in the test's name, which becomes a C string. */
@@ -49,8 +46,11 @@ final class Placeholders {
     static Map<String, Object> valuesFor(KernelCex cex, Call call) {
         Placeholders placeholders = new Placeholders(cex, call);
         placeholders.putArguments();
-        placeholders.putAddressesAndStoredValue();
-        placeholders.putProgramValues();
+        placeholders.putRanges();
+        placeholders.putAccess();
+        placeholders.putSizes();
+        placeholders.putDataEncoding();
+        placeholders.putTestName();
         return placeholders.values;
     }
 
@@ -62,23 +62,12 @@ final class Placeholders {
         }
     }
 
-    private void putAddressesAndStoredValue() {
-        // PAGE(n) is the address of page n. "{va:;{va} + }" has two alternatives, separated by ";": nothing if va is 0,
-        // and else "{va} + ". So this gives PAGE(i) for va=0, and PAGE(3 + i) for va=3.
-        String pageInLoop = "PAGE({va:;{va} + }i)";
-        boolean coversSeveralPages = call.has(Arg.LEN);
-        boolean coversSeveralGranules = call.has(Arg.GRANULES);
-        String page = tagged(coversSeveralPages ? pageInLoop : "PAGE({va})", call.get(Arg.VA_TAG));
-        String granule = coversSeveralGranules ? "g" : "{granule}";
-        boolean namesGranule = call.has(Arg.GRANULE) || coversSeveralGranules;
+    /** Adds the ranges that a system call takes. The C macro {@code PAGE(n)} is the address of page n. */
+    private void putRanges() {
         String rangeStart = tagged("PAGE({va})", rangeTag());
-
         values.put("pointer", rangeStart);
         values.put("range", rangeStart + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
-        // The address that an instruction accesses.
-        values.put("at", namesGranule ? page + " + GRANULE(" + granule + ")" : page);
-        values.put("value", storedValue(granule));
         // Whether an mremap moves its range, or only resizes it.
         values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
     }
@@ -98,6 +87,21 @@ final class Placeholders {
     /** Wraps the C expression for an address so that the pointer carries a tag, unless the tag is 0. */
     private static String tagged(String address, int tag) {
         return tag == 0 ? address : "TAGGED(" + address + ", " + tag + ")";
+    }
+
+    /** Adds the address that a load or store accesses, and the value that a store writes. */
+    private void putAccess() {
+        boolean coversSeveralPages = call.has(Arg.LEN);
+        boolean coversSeveralGranules = call.has(Arg.GRANULES);
+        String page = tagged(coversSeveralPages ? pageInLoop() : "PAGE({va})", call.get(Arg.VA_TAG));
+        String granule = coversSeveralGranules ? "g" : "{granule}";
+        boolean namesGranule = call.has(Arg.GRANULE) || coversSeveralGranules;
+        values.put("at", namesGranule ? page + " + GRANULE(" + granule + ")" : page);
+        values.put("value", storedValue(granule));
+    }
+
+    private String pageInLoop() {
+        return call.va() == 0 ? "PAGE(i)" : "PAGE({va} + i)";
     }
 
     /**
@@ -124,30 +128,39 @@ final class Placeholders {
         return "(" + String.join(" + ", terms) + ") % " + modulus;
     }
 
-    /** Adds the placeholders that describe the whole program, for helpers.txt. A flag is 0 or 1. */
-    private void putProgramValues() {
+    /** Adds the sizes that the C helper functions need. They are the same for all calls. */
+    private void putSizes() {
         // The size in bytes of what the program calls a page. Arg.HUGETLB is the order of a hugetlb page, or else 0.
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        values.put("page-size", cex.pageSize());
+        values.put("unit", unit);
+        values.put("unit-kb", unit / 1024);
+        // A test program uses only 256 granules of a page. In a larger page, the C macro GRANULE spreads them evenly.
+        values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
+
         List<String> processNames = Arg.MM.words();
         // For each page of the program, the hugetlb pool needs two pages for each process (a private copy and a
         // reservation), and one page for the mapped file.
         int poolPages = (2 * processNames.size() + 1) * program.setup().get(Arg.PAGES);
-
-        values.put("name", cex.finding().failure().title().replaceAll(UNSAFE_IN_NAME, "_"));
-        values.put("page-size", cex.pageSize());
-        values.put("unit", unit);
-        values.put("unit-kb", unit / 1024);
-        values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
         values.put("pool-size", poolPages);
+    }
+
+    /** Adds the data values that have a special meaning. */
+    private void putDataEncoding() {
         // The byte that fills the source of UFFDIO_COPY.
         values.put("copied", Content.COPIED);
         // A data value from this one on is stored as pseudo-random bytes, which do not compress.
         values.put("noise", Content.NOISE);
+        // Whether the program may store such a value.
         values.put("noisy", program.calls().stream().anyMatch(Placeholders::storesNoise) ? 1 : 0);
     }
 
     /** Whether a call may store data that stands for pseudo-random bytes; see {@link Content#NOISE}. */
     private static boolean storesNoise(Call call) {
         return call.type().takes(Arg.DATA) && (call.get(Arg.DATA) >= Content.NOISE || call.is(Arg.VARY, "by-granule"));
+    }
+
+    private void putTestName() {
+        values.put("name", cex.finding().failure().title().replaceAll(UNSAFE_IN_NAME, "_"));
     }
 }

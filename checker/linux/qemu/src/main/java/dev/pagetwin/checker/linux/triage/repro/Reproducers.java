@@ -53,7 +53,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      * The guest runs a program in time slices of about four million instructions each. A reproducer gets one slice, and
      * at most this many more.
      */
-    private static final int MAX_SLICES = 100;
+    private static final int MAX_FURTHER_SLICES = 100;
 
     /**
      * A C program for the report.
@@ -86,13 +86,13 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      * apart.
      */
     private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortReproducer {
-        ShortReproducer program = ShortReproducer.of(cex, patched);
+        ShortReproducer reproducer = ShortReproducer.of(cex, patched);
         Call setup = cex.finding().program().setup();
         // The reproducer may take the swap device as an argument. Enable that device, and ask the guest for its path.
         patched.run(programThatSelectsSwap(setup));
         String device = patched.vm().read("/proc/swaps").allText().replaceFirst(FIRST_SWAP_DEVICE, "$1");
-        List<String> arguments = program.argumentsWith(device);
-        Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
+        List<String> arguments = reproducer.argumentsWith(device);
+        Map<String, byte[]> files = compile("reproducer.c", reproducer.source(), arguments);
 
         String output = run(patched, files, setup);
         boolean kernelHasStopped = hasStoppedKernel(cex.finding().failure(), output);
@@ -101,12 +101,12 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
         requireResult(KtapResult.OK, run(base, files, setup), "on the base");
 
-        String note = "It has " + program.source().lines().count() + " lines, "
+        String note = "It has " + reproducer.source().lines().count() + " lines, "
                 + (kernelHasStopped ? "does not end" : "fails") + " with the patch and passes on the base.";
         if (!arguments.isEmpty()) {
             note += "\nIts arguments in the guest: " + String.join(" ", arguments);
         }
-        return new Reproducer(program.source(), note);
+        return new Reproducer(reproducer.source(), note);
     }
 
     /**
@@ -188,7 +188,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         // Each request to the VM runs one slice.
         Trace slice = vm.execute(/* delay= */ 0);
         StringBuilder output = new StringBuilder(slice.allText());
-        for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {
+        for (int i = 0; i < MAX_FURTHER_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {
             slice = vm.proceed();
             output.append(slice.allText());
         }

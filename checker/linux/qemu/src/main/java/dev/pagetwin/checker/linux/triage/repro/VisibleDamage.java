@@ -41,10 +41,10 @@ final class VisibleDamage {
         for (Call call : cex.finding().program().calls()) {
             CTemplates.templatesFor(call);
         }
-        for (Program longer : continuations(cex.finding().program())) {
-            Failure wrong = runner.run(longer).findWrongValue(cex.pageSize());
-            if (wrong != null && wrong.mismatch() != null) {
-                return new KernelCex(cex.kernel(), cex.pageSize(), cex.replay(), new Finding(longer, wrong));
+        for (Program longer : extendedPrograms(cex.finding().program())) {
+            Failure wrongRead = runner.run(longer).findWrongValue(cex.pageSize());
+            if (wrongRead != null && wrongRead.mismatch() != null) {
+                return new KernelCex(cex.kernel(), cex.pageSize(), cex.replay(), new Finding(longer, wrongRead));
             }
         }
         throw new NoShortReproducer("a process sees no wrong value, even after further writes and a swap-out");
@@ -55,7 +55,7 @@ final class VisibleDamage {
      * reads reveals a page that is wrongly shared or writable. A swap-out before the reads reveals a page that is
      * wrongly clean.
      */
-    private static List<Program> continuations(Program program) {
+    private static List<Program> extendedPrograms(Program program) {
         List<Call> reads = oneCallPerProcess(program, CallType.READ);
         Program written = program;
         for (Call write : oneCallPerProcess(program, CallType.STORE)) {
@@ -76,7 +76,6 @@ final class VisibleDamage {
      */
     private static List<Call> oneCallPerProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
-
         return Arg.MM.words().stream().map(mm -> call.with(Arg.MM, mm)).toList();
     }
 

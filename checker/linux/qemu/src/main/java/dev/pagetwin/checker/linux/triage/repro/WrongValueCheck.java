@@ -29,28 +29,29 @@ final class WrongValueCheck {
     /** The wrong value that the call has found in the recorded run, and the values that would have been right. */
     private final Mismatch wrong;
 
-    /** Translates a call to C. Its {@code add} method appends the result to {@link #body}. */
-    private final CallStatements calls;
+    /** Translates calls to C. */
+    private final CallStatements translator;
 
+    /** The statements so far, to which both this class and the translator append. */
     private final CStatements body;
 
     /** Prepares the check of {@code call}, in which the recorded run has observed the value {@code wrong}. */
-    WrongValueCheck(Program program, Call call, Mismatch wrong, CallStatements calls, CStatements body) {
+    WrongValueCheck(Program program, Call call, Mismatch wrong, CallStatements translator, CStatements body) {
         this.program = program;
         this.call = call;
         this.wrong = wrong;
-        this.calls = calls;
+        this.translator = translator;
         this.body = body;
     }
 
     void addCallAndCheck() throws NoShortReproducer {
         if (call.has(Arg.FAIL_NTH)) {
-            // Inject a fault: make the call's nth allocation fail. The C variable nth is explained at addVerdict.
+            // Make the call's nth allocation fail. InjectionLoop sets the C variable nth.
             body.add("fail_nth(nth);");
         }
-        // VmLck is the amount of mlocked memory in /proc/self/status.
         if (wrong.kind() == Kind.WRONG_VMLCK) {
-            addVerdictForValues(calls.expression(call), "locked pages", wrong.allowed());
+            // VmLck is the amount of mlocked memory in /proc/self/status.
+            addCheckForAllowedValues(translator.expression(call), "locked pages", wrong.allowed());
         } else if (wrong.kind() == Kind.WRONG_RESULT) {
             addResultCheck();
         } else {
@@ -59,32 +60,33 @@ final class WrongValueCheck {
     }
 
     /**
-     * Checks a system call's result, which is a number of pages or a negative errno. {@code wrong.allowed()} may be
-     * incomplete, so the check does not demand a listed result. It rejects only the recorded mistake: the same errno,
-     * too few pages, or too many.
+     * Checks a system call's result, which is a number of pages or a negative errno. The list of right results may be
+     * incomplete, so the check rejects only the recorded mistake. For example, if the call has returned 2 pages instead
+     * of 4, then any result above 2 passes.
      */
     private void addResultCheck() throws NoShortReproducer {
         long expected = wrong.allowed().get(0);
         long found = wrong.found();
-        String code = calls.expression(call);
+        String code = translator.expression(call);
         if (found < 0 || expected < 0) {
-            addVerdict("ERROR_OF(" + code + ")", "errno", errnoName(expected), "value != " + errnoName(found));
+            addCheck("ERROR_OF(" + code + ")", "errno", errnoName(expected), "value != " + errnoName(found));
         } else if (found < expected) {
-            addVerdict(code, "pages", "more than " + found, "value > " + found);
+            addCheck(code, "pages", "more than " + found, "value > " + found);
         } else {
-            addVerdict(code, "pages", "at most " + expected, "value <= " + expected);
+            addCheck(code, "pages", "at most " + expected, "value <= " + expected);
         }
     }
 
     /**
      * Adds a memory access that went wrong at one page of its range. The access is split in two: the pages before the
-     * wrong page, and then the wrong page alone, with the check. {@code wrong.page()} counts from the range's start.
+     * wrong page, and then the wrong page alone, with the check.
      */
     private void addAccessCheck() throws NoShortReproducer {
-        if (wrong.page() > 0) {
-            calls.add(call.with(Arg.LEN, wrong.page()), /* mustSucceed= */ true);
+        int pagesBefore = wrong.page();
+        if (pagesBefore > 0) {
+            translator.add(call.with(Arg.LEN, pagesBefore), /* mustSucceed= */ true);
         }
-        Call accessToWrongPage = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
+        Call accessToWrongPage = call.with(Arg.VA, call.va() + pagesBefore).with(Arg.LEN, 1);
         if (wrong.kind() == Kind.WRONG_FAULT) {
             addFaultCheck(accessToWrongPage);
         } else {
@@ -100,25 +102,30 @@ final class WrongValueCheck {
             // A READ gets both data and tags. The check needs only the wrong part: LDG loads a tag, and LOAD the data.
             read = access.withType(isTagWrong ? CallType.LDG : CallType.LOAD);
         }
-        String code = calls.expression(read.with(Arg.GRANULE, wrong.granule()));
-        addVerdictForValues(code, isTagWrong ? "tag" : "data", wrong.allowed());
+        String code = translator.expression(read.with(Arg.GRANULE, wrong.granule()));
+        addCheckForAllowedValues(code, isTagWrong ? "tag" : "data", wrong.allowed());
     }
 
     /** Adds an access that has wrongly faulted or not faulted, and its check. */
     private void addFaultCheck(Call access) throws NoShortReproducer {
-        // For a fault, the numbers in "wrong" are ordinals of the enum Fault.
-        Fault found = Fault.values()[(int) wrong.found()];
+        Fault found = toFault(wrong.found());
         if (CallStatements.isInstruction(access)) {
-            Fault expected = Fault.values()[wrong.allowed().get(0).intValue()];
+            Fault expected = toFault(wrong.allowed().get(0));
             // A load or store faults with a signal. The reproducer's handler saves it in the C variable "caught".
             body.add("caught = 0;");
-            calls.add(access, /* mustSucceed= */ true);
-            addVerdict("caught", "signal", signalName(expected), "value != " + signalName(found));
+            translator.add(access, /* mustSucceed= */ true);
+            addCheck("caught", "signal", signalName(expected), "value != " + signalName(found));
         } else {
             // A system call reports a fault by returning -1. The recorded outcome was wrong, so expect the opposite.
-            long expectedErrors = found == Fault.NONE ? 1 : 0;
-            addVerdictForValues(calls.expression(access) + " == -1", "errors", List.of(expectedErrors));
+            boolean shouldFault = found == Fault.NONE;
+            String hasFaulted = translator.expression(access) + " == -1";
+            addCheckForAllowedValues(hasFaulted, "errors", List.of(shouldFault ? 1L : 0L));
         }
+    }
+
+    /** A {@link Mismatch} stores a fault as its ordinal. */
+    private static Fault toFault(long ordinal) {
+        return Fault.values()[(int) ordinal];
     }
 
     /** The C name of the errno in a result, such as {@code EINVAL}; "0" for a success. */
@@ -135,36 +142,38 @@ final class WrongValueCheck {
     }
 
     /** Adds the last statements, which pass if {@code code} gives one of the allowed values. */
-    private void addVerdictForValues(String code, String label, List<Long> allowed) {
+    private void addCheckForAllowedValues(String code, String label, List<Long> allowed) {
         String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
         String isAllowed =
                 "value == " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" || value == "));
-        addVerdict(code, label, values, isAllowed);
+        addCheck(code, label, values, isAllowed);
     }
 
     /**
      * Adds the last statements, which evaluate an expression, print its value and report the result.
-     *
-     * <p>If the program injects an allocation failure, the reproducer forks one child after another, each with the next
-     * value of the C variable {@code nth} (see {@link MainFunction#injectionLoop}). Each child runs these statements. A
-     * child that passes exits silently, so that the next child is tried. A child that fails calls {@code report(0)}.
      *
      * @param code the C expression, whose result is stored in the variable {@code value}
      * @param label what the value is, for the message
      * @param expected the expected value in words, for the message
      * @param passes a C condition on {@code value}
      */
-    private void addVerdict(String code, String label, String expected, String passes) {
+    private void addCheck(String code, String label, String expected, String passes) {
         body.add("long value = " + code + ";");
         if (call.has(Arg.FAIL_NTH)) {
             body.add("fail_nth(0);");
         }
         body.addUnindented("");
+        String print = "printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);";
         if (program.uses(Arg.FAIL_NTH)) {
+            // InjectionLoop forks one child for each allocation that is to fail, and each child gets here. A child that
+            // passes exits silently, so that the next is tried. Only a child that fails reports.
             body.add("if (" + passes + ")");
             body.add("\treturn 0;");
+            body.add(print);
+            body.add("return report(0);");
+        } else {
+            body.add(print);
+            body.add("return report(" + passes + ");");
         }
-        body.add("printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);");
-        body.add("return report(" + (program.uses(Arg.FAIL_NTH) ? "0" : passes) + ");");
     }
 }

@@ -1,15 +1,7 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
-import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
-import dev.pagetwin.checker.linux.guest.observe.PageReports;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
-import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
-import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
@@ -19,78 +11,34 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Describes one page of a real kernel for a {@link StateTable}: a short word for each {@link PageField}, such as
- * {@code writable}, {@code dirty} or {@code mapcount=2}. Most words come from {@link AbstractPage}, which describes a
- * page in the terms of pagetwin's Java model of the kernel.
+ * {@code writable}, {@code dirty} or {@code mapcount=2}. The input is a {@link ProbedPage}.
  *
- * <p>The kernel runs as a QEMU guest, and there are two sources of data. The guest itself reports its procfs files and
- * page tables. Our QEMU plugin reads further details from the kernel's memory, as a {@link GuestState}. The plugin does
- * not always succeed, so some fields may be unread.
- *
- * <p>The constructor gathers the data from both sources, and {@link #describe} turns it into words.
+ * <p>Most of the input comes from procfs and the page tables. Some details, such as swap counts, are known only if our
+ * QEMU plugin could read them from the kernel's memory. Otherwise their fields are marked as <i>unread</i>.
  */
 final class PageWords {
-    /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
-    private static final int SWAP_TYPE_BITS = 5;
-
-    /** The swap types below this are real devices. Higher types are markers, and migration and hwpoison entries. */
-    private static final int FIRST_NON_DEVICE_TYPE = 16;
-
     /**
      * The description so far, which the {@code add} methods fill. A flag that is clear has the empty string. A field
      * that could not be read is removed from the map.
      */
     private final Map<PageField, String> words = PageReading.allFieldsClear();
 
-    /**
-     * The page's flags, which are looked up by name. Some come from pagemap ("present", "swapped"), some from
-     * kpageflags ("anon", "huge", "tail", "swapcache"), and some from the hardware PTE ("valid", "user", "cont").
-     */
+    private final ProbedPage page;
+
+    /** The flags from pagemap, kpageflags and the hardware PTE, by name. */
     private final PageState flags;
 
-    /** From pagemap: the PFN of a present page, or else the swap entry. */
-    private final long pfnOrSwapEntry;
-
-    private final String folioOrder;
-
-    /** The page in the model's terms. */
+    /** The page in the terms of pagetwin's Java model of the kernel. Most words are the model's. */
     private final AbstractPage modelPage;
 
-    /**
-     * The kernel's state as the plugin has read it. Null if the plugin has read nothing, or has not found this page.
-     */
-    private final @Nullable GuestState pluginState;
+    /** Whether the plugin can read the tags that this kernel has saved for a page in swap. */
+    private final boolean canReadSavedTags;
 
-    /**
-     * Gathers the data on one page from the trace of a run. The program must contain an {@code observe view=each} call
-     * for just this page. That call makes the guest report the page's state.
-     *
-     * @param callNumber the position of the observe call in the program, counted from 1
-     */
-    PageWords(Program program, Trace trace, int callNumber, int pageSize) {
-        Call call = program.calls().get(callNumber - 1);
-        // The guest reports a descriptor, a raw page table entry, for each base page. But if the program uses hugetlb,
-        // call.va() counts huge pages, and must be converted to base pages.
-        int hugePageOrder = program.setup().get(Arg.HUGETLB); // 0 without hugetlb
-        int basePage = call.va() << hugePageOrder;
-        long[] descriptors = trace.pageTables(callNumber);
-        if (trace.pageStates(callNumber) == null || descriptors == null || basePage >= descriptors.length) {
-            throw new GuestException("the guest did not report page " + call.va());
-        }
-        // The call covers a single page, hence get(0) here and below.
-        this.flags = PageState.of(program, trace, callNumber).get(0);
-        long descriptor = descriptors[basePage];
-        GuestState stateAtCall = trace.states().get(callNumber);
-        AbstractPage fromPlugin =
-                stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
-        this.folioOrder = ObservedPage.of(program, trace, callNumber).get(0).mappedOrder();
-        this.pfnOrSwapEntry = PageReports.frameOrSwapEntry(trace, callNumber);
-        this.modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
-        this.pluginState = fromPlugin == null ? null : stateAtCall;
-    }
-
-    /** Whether a load would find the page as it is, without a fault that brings it in. */
-    boolean isReadable() {
-        return flags.has("valid") && flags.has("user");
+    PageWords(ProbedPage page, boolean canReadSavedTags) {
+        this.page = page;
+        this.flags = page.flags();
+        this.modelPage = page.modelPage();
+        this.canReadSavedTags = canReadSavedTags;
     }
 
     /**
@@ -98,16 +46,14 @@ final class PageWords {
      *
      * @param vma the VMA that contains the page
      * @param content the page's data and tags; null if they were not read
-     * @param readsSavedTags whether the plugin can read saved tags on this kernel. These are the copy of a page's tags
-     *     that the kernel keeps while the page is in swap
      */
-    PageReading describe(Vma vma, @Nullable Content content, boolean readsSavedTags) {
+    PageReading describe(Vma vma, @Nullable Content content) {
         addPte();
         if (flags.has("present")) {
-            return describePresentPage(content, readsSavedTags);
+            return describePresentPage(content);
         }
-        if (isSwapEntry()) {
-            return describeSwapEntry(readsSavedTags);
+        if (page.isSwapEntry()) {
+            return describeSwapEntry();
         }
         if (vma.fileBacked() && !flags.has("resident")) {
             // A file page that is not in memory may be a shmem page in swap. Shmem keeps its swap entries in the page
@@ -117,40 +63,39 @@ final class PageWords {
         return new PageReading(words, /* frame= */ "", /* slot= */ "");
     }
 
-    private PageReading describePresentPage(@Nullable Content content, boolean readsSavedTags) {
-        GuestState.Frame mapped = pluginFrame();
-        addFolio(mapped);
+    private PageReading describePresentPage(@Nullable Content content) {
+        GuestState.Frame pluginFrame = page.pluginFrame();
+        addFolio(pluginFrame);
         addContent(content);
         String slot = "";
         if (flags.has("swapcache")) {
             // Only the plugin can tell which slot a page in the swap cache has.
-            if (mapped != null && mapped.slot() != GuestState.NO_SLOT) {
-                slot = GuestState.Slot.name(mapped.slot());
-                addSlot(readsSavedTags);
+            if (pluginFrame != null && pluginFrame.slot() != GuestState.NO_SLOT) {
+                slot = GuestState.Slot.name(pluginFrame.slot());
+                addSlot();
             } else {
                 markSlotUnread();
             }
         }
-        String frame = "0x" + Long.toHexString(pfnOrSwapEntry);
+        String frame = "0x" + Long.toHexString(page.pfnOrSwapEntry());
         return new PageReading(words, frame, slot);
     }
 
-    private PageReading describeSwapEntry(boolean readsSavedTags) {
-        putIfRead(pluginState != null, PageField.EXCLUSIVE_ENTRY, modelWordIfSet(Flag.EXCLUSIVE));
-        if (pluginState != null) {
-            addSlot(readsSavedTags);
+    private PageReading describeSwapEntry() {
+        putIfRead(page.wasFoundByPlugin(), PageField.EXCLUSIVE_ENTRY, modelWordIfSet(Flag.EXCLUSIVE));
+        if (page.wasFoundByPlugin()) {
+            addSlot();
         } else {
             markSlotUnread();
         }
-        long swapOffset = pfnOrSwapEntry >> SWAP_TYPE_BITS;
-        return new PageReading(words, /* frame= */ "", /* slot= */ swapType() + ":" + swapOffset);
+        return new PageReading(words, /* frame= */ "", page.swapSlot());
     }
 
     /** Sets the fields that describe the PTE. */
     private void addPte() {
         // A migration entry, for example, has the format of a swap entry, but names no swap device.
-        boolean isNonSwapEntry = modelPage.pte() == AbstractPage.Entry.SWAP_ENTRY && !isSwapEntry();
-        words.put(PageField.ENTRY, isNonSwapEntry ? "non-swap-entry" : kindOfPte());
+        boolean isNonSwapEntry = modelPage.pte() == AbstractPage.Entry.SWAP_ENTRY && !page.isSwapEntry();
+        words.put(PageField.ENTRY, isNonSwapEntry ? "non-swap-entry" : page.modelKindOfPte());
         // The flag "block" means a PMD mapping. A PMD can have the contiguous bit too, but that is not contpte.
         boolean isContpte = flags.has("cont") && !flags.has("block");
         words.put(PageField.BLOCK, isContpte ? "contpte" : modelWordIfSet(Flag.PMD));
@@ -160,19 +105,9 @@ final class PageWords {
         words.put(PageField.DIRTY_PTE, hardwareDirty || flags.has("sw-dirty") ? "dirty" : "");
         words.put(PageField.OLD, flags.has("valid") && !flags.has("young") ? "old" : "");
         words.put(PageField.UFFD_WP, flagNameIfSet("uffd-wp"));
+        boolean hasNoFolio = modelPage.folio() == AbstractPage.Backing.NO_FOLIO;
         // For a present page, addFolio may replace this word with a more exact one.
-        words.put(PageField.BACKING, modelPage.folio() == AbstractPage.Backing.NO_FOLIO ? "" : modelKindOfFolio());
-    }
-
-    /** The kind of PTE, such as {@code writable}. */
-    private String kindOfPte() {
-        // An AbstractPage's words begin with the kind of PTE, and then the kind of folio.
-        return modelPage.words().get(0);
-    }
-
-    /** The kind of folio, as the model names it. */
-    private String modelKindOfFolio() {
-        return modelPage.words().get(1);
+        words.put(PageField.BACKING, hasNoFolio ? "" : page.modelKindOfFolio());
     }
 
     /** Sets the fields that describe the mapped folio. {@code frame} is the plugin's reading of it, or null. */
@@ -181,7 +116,7 @@ final class PageWords {
             return;
         }
         words.put(PageField.BACKING, kindOfFolio(frame));
-        words.put(PageField.ORDER, modelPage.has(Flag.LARGE) ? "order=" + folioOrder : "");
+        words.put(PageField.ORDER, modelPage.has(Flag.LARGE) ? "order=" + page.folioOrder() : "");
         boolean pluginHasReadFrame = frame != null;
         putIfRead(pluginHasReadFrame, PageField.EXCLUSIVE_PAGE, modelWordIfSet(Flag.EXCLUSIVE));
         // For a tail page, kpageflags may show the head page's PG_mte_tagged. Only the plugin sees the tail's own flag.
@@ -206,12 +141,12 @@ final class PageWords {
         if (flags.has("special")) {
             return "special";
         }
-        return flags.has("anon") || flags.has("swapbacked") ? modelKindOfFolio() : "file";
+        return flags.has("anon") || flags.has("swapbacked") ? page.modelKindOfFolio() : "file";
     }
 
-    private void addSlot(boolean readsSavedTags) {
+    private void addSlot() {
         words.put(PageField.SWAP_COUNT, "swap-count=" + modelPage.swapCount());
-        putIfRead(readsSavedTags, PageField.SAVED_TAGS, modelWordIfSet(Flag.SAVED_TAGS));
+        putIfRead(canReadSavedTags, PageField.SAVED_TAGS, modelWordIfSet(Flag.SAVED_TAGS));
     }
 
     private void markSlotUnread() {
@@ -230,25 +165,6 @@ final class PageWords {
                 PageField.TAGS,
                 modelPage.has(Flag.TAGGED_PTE) ? "tags=" + ContentText.of(content, Content.Field.TAG) : "");
         words.put(PageField.DATA, "data=" + ContentText.of(content, Content.Field.DATA));
-    }
-
-    /** The page's frame as the plugin has read it, or null. */
-    private GuestState.@Nullable Frame pluginFrame() {
-        return pluginState == null
-                ? null
-                : pluginState.frames().stream()
-                        .filter(frame -> frame.pfn() == pfnOrSwapEntry)
-                        .findFirst()
-                        .orElse(null);
-    }
-
-    private boolean isSwapEntry() {
-        return flags.has("swapped") && swapType() < FIRST_NON_DEVICE_TYPE;
-    }
-
-    /** The swap type in the low bits of a swap entry, which tells its device. */
-    private long swapType() {
-        return pfnOrSwapEntry % (1 << SWAP_TYPE_BITS);
     }
 
     /** The model's word for a flag if the page has it, and else an empty word. */

@@ -51,8 +51,8 @@ final class StateTableReader {
                 : new TimelineReader(plan, callsBeforeSnapshot, base).read(TimelineReader.NO_STALL, stop);
         // The table may be published, so it must not reveal a security bug of a released kernel. The kernel that may be
         // a released one is the base or, if there is no base, the tested kernel.
-        Timeline released = base == null ? testedTimeline : baseTimeline;
-        if (released.mayShowSecurityBug()) {
+        Timeline possiblyReleased = base == null ? testedTimeline : baseTimeline;
+        if (possiblyReleased.mayShowSecurityBug()) {
             return StateTable.unread(
                     "The pages are not shown, since they may reveal a security bug of a released kernel.");
         }

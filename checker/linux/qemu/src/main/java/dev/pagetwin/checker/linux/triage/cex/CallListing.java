@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.IntFunction;
+
+/**
+ * Lists the numbered calls of a failing program, for {@link KernelCexText}. A "!" marks the failing call.
+ *
+ * <p>In a race, a first call is preempted after a delay, and further calls run in a second thread. A race is shown in
+ * two columns, one for each thread.
+ */
+final class CallListing {
+    /** The width of each of the two columns of a race. */
+    private static final int COLUMN_WIDTH = (KernelCexText.WIDTH - " | ".length()) / 2;
+
+    private final Program program;
+
+    /** The number of the failing call. Calls are numbered from 1. */
+    private final int failingCall;
+
+    CallListing(Finding finding) {
+        this.program = finding.program();
+        this.failingCall = finding.failure().call();
+    }
+
+    /** Lists all calls, without locations in the kernel's source. */
+    List<String> allCalls() {
+        List<String> lines = new ArrayList<>();
+        int number = 1;
+        for (Step step : program.steps()) {
+            if (step.isRace()) {
+                lines.addAll(raceLines(step, number, /* preemptedAfter= */ "", /* goesOnTo= */ ""));
+            } else {
+                lines.addAll(callLines(step.first(), number, KernelCexText.WIDTH));
+            }
+            number += step.calls().size();
+        }
+        return lines;
+    }
+
+    /** Lists only the races, with locations in the kernel's source; see {@link KernelCexText#races}. */
+    List<String> races(IntFunction<List<String>> locationsOfCall) {
+        List<String> lines = new ArrayList<>();
+        int index = 0;
+        for (Step step : program.steps()) {
+            // A sleep is not preempted in the middle of any work, so its race has nothing to show.
+            boolean isRaceToShow = step.isRace() && step.first().type() != CallType.SLEEP;
+            if (isRaceToShow) {
+                List<String> locations = locationsOfCall.apply(index);
+                lines.addAll(raceLines(step, index + 1, locations.get(0), locations.get(1)));
+            }
+            index += step.calls().size();
+        }
+        return lines;
+    }
+
+    /**
+     * Formats one race. The first call is on the left, and the calls that run while it is preempted are on the right.
+     *
+     * @param number the number of the first call
+     * @param preemptedAfter the source location at which the first call was preempted; empty if it is not known
+     * @param goesOnTo the source location at which that call goes on afterwards; empty if it is not known
+     */
+    private List<String> raceLines(Step step, int number, String preemptedAfter, String goesOnTo) {
+        String divider = "-".repeat(COLUMN_WIDTH) + "-+-" + "-".repeat(COLUMN_WIDTH);
+        List<String> lines = new ArrayList<>(List.of(divider, columns("      thread 1", "      thread 2"), divider));
+        callLines(step.first(), number, COLUMN_WIDTH).forEach(line -> lines.add(columns(line, "")));
+        lines.addAll(locationLines("preempted after ", preemptedAfter));
+        lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
+        for (int i = 1; i < step.calls().size(); i++) {
+            callLines(step.calls().get(i), number + i, COLUMN_WIDTH)
+                    .forEach(line -> lines.add(columns("      ...", line)));
+        }
+        lines.addAll(locationLines("goes on to ", goesOnTo));
+        lines.add(divider);
+        return lines;
+    }
+
+    /** The lines that name a source location in the left column; none if it is not known. */
+    private static List<String> locationLines(String verb, String location) {
+        return location.isEmpty()
+                ? List.of()
+                : Wrap.words("      ", verb + location, COLUMN_WIDTH).stream()
+                        .map(line -> columns(line, ""))
+                        .toList();
+    }
+
+    /** Formats a call with its number, and with a "!" if it is the failing call. */
+    private List<String> callLines(Call call, int number, int width) {
+        return Wrap.words(
+                String.format(Locale.ROOT, "%s%3d  ", number == failingCall ? "!" : " ", number),
+                call.toString(),
+                width);
+    }
+
+    /** One line of a race, with a text for each thread. */
+    private static String columns(String left, String right) {
+        return (KernelCexText.pad(left, COLUMN_WIDTH) + " | " + right).stripTrailing();
+    }
+}

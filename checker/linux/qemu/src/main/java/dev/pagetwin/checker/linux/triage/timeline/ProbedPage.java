@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.linux.triage.timeline;
+
+import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
+import dev.pagetwin.checker.linux.guest.observe.PageReports;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What is known about one page of a real kernel, which runs as a QEMU guest. {@link PageWords} puts this into words.
+ *
+ * <p>There are two sources. The guest itself reports its procfs files and page tables. Our QEMU plugin reads further
+ * details from the kernel's memory, but does not always succeed.
+ *
+ * @param flags the page's flags, which are looked up by name. Some come from pagemap ("present", "swapped"), some from
+ *     kpageflags ("anon", "huge", "tail", "swapcache"), and some from the hardware PTE ("valid", "user", "cont").
+ * @param pfnOrSwapEntry from pagemap: the PFN of a present page, or else the swap entry
+ * @param modelPage the same page in the terms of pagetwin's Java model of the kernel
+ * @param pluginState the kernel's state as the plugin has read it; null if it has read nothing, or missed this page
+ */
+record ProbedPage(
+        PageState flags,
+        long pfnOrSwapEntry,
+        String folioOrder,
+        AbstractPage modelPage,
+        @Nullable GuestState pluginState) {
+    /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
+    private static final int SWAP_TYPE_BITS = 5;
+
+    /** The swap types below this are real devices. Higher types are markers, and migration and hwpoison entries. */
+    private static final int FIRST_NON_DEVICE_TYPE = 16;
+
+    /**
+     * Gathers the data on one page from the trace of a run. The program must contain an {@code observe view=each} call
+     * for just this page. That call makes the guest report the page's state.
+     *
+     * @param callNumber the position of the observe call in the program, counted from 1
+     */
+    static ProbedPage of(Program program, Trace trace, int callNumber, int pageSize) {
+        Call call = program.calls().get(callNumber - 1);
+        // The guest reports a descriptor, a raw page table entry, for each base page. But if the program uses hugetlb,
+        // call.va() counts huge pages, and must be converted to base pages.
+        int hugePageOrder = program.setup().get(Arg.HUGETLB); // 0 without hugetlb
+        int basePage = call.va() << hugePageOrder;
+        long[] descriptors = trace.pageTables(callNumber);
+        if (trace.pageStates(callNumber) == null || descriptors == null || basePage >= descriptors.length) {
+            throw new GuestException("the guest did not report page " + call.va());
+        }
+        // The call covers a single page, hence get(0) here and below.
+        PageState flags = PageState.of(program, trace, callNumber).get(0);
+        long descriptor = descriptors[basePage];
+        GuestState stateAtCall = trace.states().get(callNumber);
+        AbstractPage fromPlugin =
+                stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
+        String folioOrder = ObservedPage.of(program, trace, callNumber).get(0).mappedOrder();
+        long pfnOrSwapEntry = PageReports.frameOrSwapEntry(trace, callNumber);
+        AbstractPage modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
+        GuestState pluginState = fromPlugin == null ? null : stateAtCall;
+        return new ProbedPage(flags, pfnOrSwapEntry, folioOrder, modelPage, pluginState);
+    }
+
+    /** Whether a load would find the page as it is, without a fault that brings it in. */
+    boolean isReadable() {
+        return flags.has("valid") && flags.has("user");
+    }
+
+    boolean wasFoundByPlugin() {
+        return pluginState != null;
+    }
+
+    /** The page's frame as the plugin has read it, or null. */
+    GuestState.@Nullable Frame pluginFrame() {
+        if (pluginState == null) {
+            return null;
+        }
+        return pluginState.frames().stream()
+                .filter(frame -> frame.pfn() == pfnOrSwapEntry)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Whether the PTE names a slot on a swap device. A migration entry, for example, only has the same format. */
+    boolean isSwapEntry() {
+        return flags.has("swapped") && swapType() < FIRST_NON_DEVICE_TYPE;
+    }
+
+    /** The slot that a swap entry names, as {@code type:offset}. */
+    String swapSlot() {
+        long swapOffset = pfnOrSwapEntry >> SWAP_TYPE_BITS;
+        return swapType() + ":" + swapOffset;
+    }
+
+    /** The swap type in the low bits of a swap entry, which tells its device. */
+    private long swapType() {
+        return pfnOrSwapEntry % (1 << SWAP_TYPE_BITS);
+    }
+
+    /** The kind of PTE as the model names it, such as {@code writable}. */
+    String modelKindOfPte() {
+        // An AbstractPage's words begin with the kind of PTE, and then the kind of folio.
+        return modelPage.words().get(0);
+    }
+
+    /** The kind of folio, as the model names it. */
+    String modelKindOfFolio() {
+        return modelPage.words().get(1);
+    }
+}
