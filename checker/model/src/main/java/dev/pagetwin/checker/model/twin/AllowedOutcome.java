@@ -29,9 +29,9 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param differsFromReference whether the design has chosen another result than pagetwin's own implementation returns
- * @param lostDirtyBit whether the step has failed by losing a dirty bit in a race. The bit is set in {@code outcome},
- *     but not in the implementation
+ * @param differsFromReference whether the design has returned another result than the specification alone would
+ * @param lostDirtyBit whether the implementation lacks a dirty bit that the other CPU's store has set in {@code
+ *     outcome}. The step then fails
  */
 record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean lostDirtyBit) {
     /**
@@ -42,34 +42,40 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
      * @param compare says whether the design may make choices of its own
      */
     static AllowedOutcome pickFor(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
-        // Null unless hardware has set a young or dirty bit. contiguous() says whether the PTE had PTE_CONT then.
+        PteRace race = Raced.accessDuring(op);
         HardwareEvent.Marked hardwareUpdate = impl.log().hardwareUpdate();
-        PteRace access = Raced.accessDuring(op);
-        if (access != null && hardwareUpdate != null) {
-            Function<Machine, Outcome> stepAlone =
-                    state -> withoutRace(op, state, answer, compare).outcome();
-            List<Outcome> outcomes = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), stepAlone));
-            // A special case: the step is unfolding a contpte block, and the other CPU stores just after the PTE has
-            // lost PTE_CONT. The design cannot tell that this dirty bit is new, and may spread it over the block.
-            boolean storedDuringUnfold =
-                    hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && hadContBit(access, impl.events());
-            if (storedDuringUnfold) {
-                Machine implAfter = impl.machine(before);
-                outcomes.addAll(new SpreadDirtyBit(access, before, implAfter).outcomes(stepAlone));
-            }
-            return pickRaceOutcome(access, answer, impl, outcomes);
+        if (race == null || hardwareUpdate == null) {
+            // No other CPU has accessed a page, or its access has set no young or dirty bit.
+            return withoutRace(op, before, answer, compare);
         }
-        return withoutRace(op, before, answer, compare);
+        Function<Machine, Outcome> stepAlone =
+                state -> withoutRace(op, state, answer, compare).outcome();
+        // One outcome has the access before the step, and the other has it after the step.
+        List<Outcome> outcomes = new ArrayList<>(race.outcomes(before, hardwareUpdate.contiguous(), stepAlone));
+        if (storedWhileUnfolding(race, hardwareUpdate, impl.events())) {
+            // The design cannot tell that this dirty bit is new, so it may copy the bit to the block's other PTEs.
+            Machine implAfter = impl.machine(before);
+            outcomes.addAll(new SpreadDirtyBit(race, before, implAfter).outcomes(stepAlone));
+        }
+        return pickRaceOutcome(race, answer, impl, outcomes);
     }
 
     /**
-     * Whether the PTE of the access had {@code PTE_CONT} when the step began, as the step's first write to it shows.
+     * Whether the step was unfolding a contpte block (clearing {@code PTE_CONT} in each of its PTEs), and the other CPU
+     * has stored through a PTE that had just lost that bit.
      */
-    private static boolean hadContBit(PteRace access, List<HardwareEvent> events) {
+    private static boolean storedWhileUnfolding(
+            PteRace race, HardwareEvent.Marked hardwareUpdate, List<HardwareEvent> events) {
+        boolean hadPteContAtAccess = hardwareUpdate.contiguous();
+        return hardwareUpdate.dirty() && !hadPteContAtAccess && hadPteContBeforeStep(race, events);
+    }
+
+    /** Looks at the old value in the step's first write to the PTE of the race. False if there is no such write. */
+    private static boolean hadPteContBeforeStep(PteRace race, List<HardwareEvent> events) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.PteWritten write
-                    && write.mm().equals(access.mm())
-                    && write.va().equals(access.va())) {
+                    && write.mm().equals(race.mm())
+                    && write.va().equals(race.va())) {
                 Translation old = write.was();
                 return old != null && old.contiguous();
             }
@@ -93,23 +99,21 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
     }
 
     /**
-     * Picks the outcome of a race that the implementation has reached. If it has reached none, the step will fail, and
-     * the outcome is used only for the report. An outcome that shows a lost dirty bit is then preferred, and otherwise
-     * the first outcome is used.
-     *
-     * @param outcomes one outcome for each order in which the step and the access may take effect
+     * Picks the outcome that the implementation has reached. If it has reached none, the step will fail, and the report
+     * needs an outcome to compare with: preferably one that shows a lost dirty bit, or else the first.
      */
     private static AllowedOutcome pickRaceOutcome(
-            PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
+            PteRace race, Result answer, Implementation impl, List<Outcome> outcomes) {
         Outcome withLostDirtyBit = null;
         for (Outcome candidate : outcomes) {
             // The implementation's current state. The argument only supplies the parts that the kernel does not keep.
             Machine actual = impl.machine(candidate.machine());
-            // brokenBy() is null if the implementation's state is an allowed variation of the specification's.
-            if (candidate.result().equals(answer) && Refinement.brokenBy(candidate.machine(), actual) == null) {
+            boolean isReached =
+                    candidate.result().equals(answer) && Refinement.brokenBy(candidate.machine(), actual) == null;
+            if (isReached) {
                 return exactly(candidate);
             }
-            if (withLostDirtyBit == null && access.lacksDirtyBit(actual, candidate.machine())) {
+            if (withLostDirtyBit == null && race.lacksDirtyBit(actual, candidate.machine())) {
                 withLostDirtyBit = candidate;
             }
         }

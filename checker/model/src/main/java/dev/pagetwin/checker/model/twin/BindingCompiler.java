@@ -187,23 +187,30 @@ final class BindingCompiler {
         for (int i = 0; i < components.length; i++) {
             code.visitVarInsn(Opcodes.ALOAD, op);
             invoke(code, components[i].getAccessor());
-            Class<?> from = components[i].getType();
-            Class<?> to = method.getParameterTypes()[i];
-            // An id becomes its index. An Op.Alloc says whether an allocation fails. A kernel method takes that either
-            // as a boolean, or as a FailNth, which says which of several allocations fails.
-            if (Id.class.isAssignableFrom(from) && to == int.class) {
-                invoke(code, findMethod(Binding.class, "index"));
-            } else if (from == Op.Alloc.class && to == boolean.class) {
-                invoke(code, findMethod(Binding.class, "fails"));
-            } else if (from == Op.Alloc.class && to == FailNth.class) {
-                invoke(code, findMethod(Binding.class, "failNth"));
-            } else if (from.isEnum() && to == int.class) {
-                invoke(code, findMethod(Enum.class, "ordinal"));
-            } else if (from != to) {
-                throw new NoSuchMethodException(method + " does not take " + components[i]);
-            }
+            convertArgument(code, components[i], method, method.getParameterTypes()[i]);
         }
         invoke(code, method);
+    }
+
+    /**
+     * Writes the conversion of a component's value, on top of the stack, to the type that the kernel's method takes.
+     */
+    private static void convertArgument(MethodVisitor code, RecordComponent component, Method method, Class<?> to)
+            throws NoSuchMethodException {
+        Class<?> from = component.getType();
+        // An id becomes its index. An Op.Alloc says whether an allocation fails. A kernel method takes that either
+        // as a boolean, or as a FailNth, which says which of several allocations fails.
+        if (Id.class.isAssignableFrom(from) && to == int.class) {
+            invoke(code, findMethod(Binding.class, "index"));
+        } else if (from == Op.Alloc.class && to == boolean.class) {
+            invoke(code, findMethod(Binding.class, "fails"));
+        } else if (from == Op.Alloc.class && to == FailNth.class) {
+            invoke(code, findMethod(Binding.class, "failNth"));
+        } else if (from.isEnum() && to == int.class) {
+            invoke(code, findMethod(Enum.class, "ordinal"));
+        } else if (from != to) {
+            throw new NoSuchMethodException(method + " does not take " + component);
+        }
     }
 
     /** Finds the method that is named like the operation, in the class of a field such as {@code kernel.reclaim}. */

@@ -13,8 +13,7 @@ import org.apiguardian.api.API;
 /**
  * One field in which specification and implementation differ.
  *
- * <p>The two values are kept in the form that a counterexample file has, since a difference may come from such a file.
- * Only this class and {@link LongTags} look into them.
+ * <p>The two values are text, as in a counterexample file, since a difference may have been read from such a file.
  *
  * @param place the field, such as {@code page p0 / tags}
  * @param spec the specification's value
@@ -68,7 +67,7 @@ public record Difference(StatePath place, String spec, String impl) {
 
     /** Whether a page shows data or tags that the program did not store. A wrong 0 does not count. */
     public boolean showsForeignValue() {
-        // A long tag string may end with a remark for the reader, which is not part of the value.
+        // brief() may have added a remark such as "in granule 7", which is not part of the value.
         String stored = LongTags.withoutRemark(spec);
         String found = LongTags.withoutRemark(impl);
         boolean isContent = place.endsAt("tags") || place.endsAt("data");
@@ -80,7 +79,10 @@ public record Difference(StatePath place, String spec, String impl) {
                 .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
     }
 
-    /** Reduces two long tag strings to the first differing granule and a count. Other values are unchanged. */
+    /**
+     * Shortens two long strings of tags, which have a digit for each 16-byte granule, to values such as {@code 3 in
+     * granule 7} and {@code 0 (1 of 256 granules differs)}. Other values are unchanged.
+     */
     public Difference brief() {
         return LongTags.brief(this);
     }

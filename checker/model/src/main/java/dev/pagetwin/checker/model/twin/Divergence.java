@@ -66,12 +66,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         List<StatePath.Part> printedParents = List.of();
         for (Difference difference : differences) {
             List<StatePath.Part> path = difference.place().parts();
-            // Count the leading parts that were already printed for the previous difference.
-            int shared = 0;
-            while (shared < Math.min(printedParents.size(), path.size() - 1)
-                    && printedParents.get(shared).equals(path.get(shared))) {
-                shared++;
-            }
+            int shared = commonPrefixLength(printedParents, path.subList(0, path.size() - 1));
             for (int depth = shared; depth < path.size(); depth++) {
                 text.append('\n').append("  ".repeat(depth + 1)).append(path.get(depth));
             }
@@ -81,6 +76,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             printedParents = path.subList(0, path.size() - 1);
         }
         return text.toString();
+    }
+
+    private static int commonPrefixLength(List<StatePath.Part> first, List<StatePath.Part> second) {
+        int length = 0;
+        while (length < Math.min(first.size(), second.size())
+                && first.get(length).equals(second.get(length))) {
+            length++;
+        }
+        return length;
     }
 
     /** A sentence with the step and the first difference. If no value differs, it names the violated rules instead. */

@@ -31,14 +31,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The implementation's side of a {@link Twin}: wraps a model kernel, runs steps on it, and reads its state in the
  * specification's types. This class only observes. The {@link StepChecker} decides what passes.
  *
- * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The work is done
- * by {@link KernelStepRunner}, which runs a step, {@link EventLog}, which records the step's PTE writes, TLB flushes
- * and other hardware events, and {@link Abstraction}, which reads the state.
+ * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code.
  *
- * <p>Many methods take the specification's state as {@code spec}, and copy two things from it into the state that they
- * read. The first is the record of what user space has stored, which the kernel does not keep. The second is any value
- * in which the kernel may differ because no program could notice. Such differences are called <i>tolerated</i>, and
- * {@link Abstraction} lists them.
+ * <p>A method that reads the state takes the specification's state {@code spec}, to fill in two things:
+ *
+ * <ul>
+ *   <li>What user space has stored at each address. The specification records that, but a kernel does not.
+ *   <li>Values in which the kernel may differ, because no program could notice. {@link Abstraction} lists these
+ *       <i>tolerated</i> differences.
+ * </ul>
  */
 public final class Implementation {
     private final Kernel kernel;
@@ -50,16 +51,15 @@ public final class Implementation {
     /** Reads the kernel's PTEs as raw bits. */
     private final PteAbstraction rawPtes;
 
-    /** The reference counts that the kernel should have in {@link #countedState}. */
+    /** A cache of the reference counts that follow from the mappings of {@link #countedState}. */
     private final ReferenceCounts expectedCounts;
 
-    /** The state for which {@link #expectedCounts} was last computed; null at first. */
     private @Nullable Machine countedState;
 
     /** The invariants, conditions and locks that the design's author has added; empty if there are none. */
     private final OwnProperties ownProperties;
 
-    /** Records the hardware events of the running step. */
+    /** Records the hardware events of the running step, such as its PTE writes and TLB flushes. */
     private final EventLog log;
 
     private final KernelStepRunner stepRunner;
@@ -70,7 +70,7 @@ public final class Implementation {
     /** The check behind {@link #findStall}. Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
-    /** A state of the kernel, with its reference counts and its leaks. */
+    /** The kernel's state in the specification's types. {@code accounting} has its reference counts and its leaks. */
     record ObservedState(Machine machine, Accounting accounting) {}
 
     /**
@@ -118,9 +118,8 @@ public final class Implementation {
     }
 
     /**
-     * Sets the listener that is told when a step begins and ends. Only {@link #run} reports these two events. The
-     * exhaustive search and {@link #findStall} use other methods, so the listener does not hear of the steps that they
-     * try.
+     * Sets the listener that {@link #run} tells when a step begins and ends. The steps that a search or {@link
+     * #findStall} tries do not go through {@code run}, and so are not reported.
      */
     public void setStepListener(StepListener listener) {
         log.stepListener = listener;
@@ -163,7 +162,7 @@ public final class Implementation {
 
     // ---- observing
 
-    /** The current state, with the record of user-space stores copied from {@code spec}. */
+    /** The current state, with the gaps filled in from {@code spec} as the class comment describes. */
     public Machine machine(Machine spec) {
         return abstraction.machine(spec);
     }
@@ -174,8 +173,8 @@ public final class Implementation {
     }
 
     /**
-     * The current state, without the tolerated differences. If that state equals {@code spec}, the result holds the
-     * same object {@code spec}, so that callers can compare with {@code ==}.
+     * The current state with its reference counts. If the state has only tolerated differences from {@code spec}, the
+     * result holds the very object {@code spec}, so that callers can compare with {@code ==}.
      */
     ObservedState observe(Machine spec) {
         if (matchesExactly(spec)) {
@@ -307,9 +306,8 @@ public final class Implementation {
     }
 
     /**
-     * For a step that has raced with another CPU: whether that CPU's access really fell inside the step. The access is
-     * scheduled by a count, such as "before the second write to this PTE". False means that the step never reached this
-     * count, so a search need not try a higher count.
+     * Whether another CPU's access has really happened during the last step. For example, this is false if the access
+     * was planned before the second write to a PTE, but the step wrote that PTE only once.
      */
     public boolean raceOverlapped() {
         return stepRunner.raceOverlapped();

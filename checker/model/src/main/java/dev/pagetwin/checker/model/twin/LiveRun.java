@@ -27,25 +27,47 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under
  * test. A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
  *
- * <p>This class also decides how thoroughly each step is checked:
- *
- * <ul>
- *   <li>By default, each step gets every check.
- *   <li>On a large machine, or after {@link #skippingInvariantsWhileEqual}, the state invariants are skipped while
- *       both sides are in exactly the same state. The invariants would then only test the specification.
- *   <li>With {@link #compareEvery}, most steps do not compare the whole states.
- * </ul>
- *
- * <p>{@link #checkState} runs the checks that were skipped.
- *
- * <p>Between steps, the caller may <em>probe</em> an operation that the specification rejects, to check cheaply that
- * the implementation rejects it too; see {@link #probeRejection}.
+ * <p>Before the first step, the caller may change settings, as in {@code run.limitedTo(1000).compareEvery(16)}. Some
+ * settings save time by skipping checks, which {@link #checkState} makes up for.
  */
 public final class LiveRun {
     private final Twin twin;
 
     /** The steps so far. This is a live view of the twin's list, so it grows with each step. */
     private final List<Op> ops;
+
+    // ---- the settings
+
+    /** Accepts the operations that the user allows. The user may restrict a run to some kinds of operation. */
+    private Predicate<Op> restriction = op -> true;
+
+    /** The number of steps at which the run is over. */
+    private long maxSteps = Long.MAX_VALUE;
+
+    /** Is called after each step that passes its checks. */
+    private Consumer<Op> afterEachStep = op -> {};
+
+    /** See {@link #withRaces}. */
+    private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
+
+    /** Supplies a step without effect to insert before the caller's next step, or null; see {@link #withNoOpStep}. */
+    private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
+
+    /** See {@link #skippingInvariantsWhileEqual}. Always true on a large machine. */
+    private boolean skipsInvariantsWhileEqual;
+
+    /** Accepts the numbers of the steps after which the whole states are compared. */
+    private IntPredicate comparesAtStep = number -> true;
+
+    // ---- what has happened
+
+    /** Whether {@link #restriction} has ruled out a step. */
+    private boolean wasRestricted;
+
+    /** Whether the last step has skipped the comparison of the whole states. */
+    private boolean skippedComparison;
+
+    // ---- probes: cheap checks, between steps, that the implementation rejects an operation; see probeRejection()
 
     /**
      * The steps and the probes, in their order. A probe can change a faulty kernel, so a failure may repeat only if the
@@ -56,35 +78,7 @@ public final class LiveRun {
     /** Runs the probes. Created on first use. */
     private @Nullable QuickChecks probeChecks;
 
-    /** Whether a probe has failed: the implementation did not reject the operation for the specification's reason. */
     private boolean probeFailed;
-
-    /** Accepts the operations that the user allows. The user may restrict a run to some kinds of operation. */
-    private Predicate<Op> restriction = op -> true;
-
-    /** Whether {@link #restriction} has ruled out a step. */
-    private boolean wasRestricted;
-
-    /** The number of steps at which the run is over. */
-    private long maxSteps = Long.MAX_VALUE;
-
-    /** Is called after each step that passes its checks. */
-    private Consumer<Op> afterEachStep = op -> {};
-
-    /** Given a step and the state before it, returns the step to take, which may include an action of another CPU. */
-    private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
-
-    /** Supplies a step without effect to insert before the caller's next step, or null; see {@link #withNoOpStep}. */
-    private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
-
-    /** Whether the state invariants are skipped while both sides are in exactly the same state. */
-    private boolean skipsInvariantsWhileEqual;
-
-    /** Accepts the numbers of the steps after which the whole states are compared. */
-    private IntPredicate comparesAtStep = number -> true;
-
-    /** Whether the last step has skipped the comparison of the whole states. */
-    private boolean skippedComparison;
 
     /** Starts a run that continues after the steps that the twin has already taken. */
     public LiveRun(Twin twin) {
@@ -158,7 +152,10 @@ public final class LiveRun {
         return this;
     }
 
-    /** Skips the invariants for as long as the implementation is in exactly the same state as the specification. */
+    /**
+     * Skips the state invariants while both sides are in exactly the same state. The invariants would then only test
+     * the specification.
+     */
     public LiveRun skippingInvariantsWhileEqual() {
         skipsInvariantsWhileEqual = true;
         return this;
@@ -193,8 +190,7 @@ public final class LiveRun {
      * Takes a step, unless the run is over or the user does not allow the operation. A step that the specification
      * rejects is taken too, and must be rejected by both sides.
      *
-     * @return true if the step was taken and the run can go on; false also if the step was rejected or returned an
-     *     error
+     * @return true if the step has run without a rejection or an error, and the run is not over
      * @throws Unsupported if the design, or one of the checks, exceeds a limit of pagetwin
      */
     public boolean take(Op chosen) {
@@ -202,14 +198,14 @@ public final class LiveRun {
             return false;
         }
         Op noOpStep = noOpStepIfDue.get();
-        if (noOpStep != null && !step(noOpStep)) {
+        if (noOpStep != null && !runAndCheck(noOpStep)) {
             return false;
         }
-        return step(raceAdder.apply(chosen, machine()));
+        return runAndCheck(raceAdder.apply(chosen, machine()));
     }
 
     /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
-    private boolean step(Op op) {
+    private boolean runAndCheck(Op op) {
         // If this step never returns, the watchdog calls reportHang().
         Watchdog.beginStep(this::reportHang);
         opsAndProbes.add(op);
@@ -263,17 +259,21 @@ public final class LiveRun {
      */
     public void probeRejection(Op op) {
         Rejection reason = op.guard(machine());
-        if (reason != null && !isOver() && allows(op)) {
-            QuickChecks checks = probeChecks;
-            if (checks == null) {
-                checks = new QuickChecks(twin.implementation());
-                probeChecks = checks;
-            }
-            // A probe runs the design, and so can hang like a step.
-            Watchdog.beginStep(this::reportHang);
-            opsAndProbes.add(op);
-            probeFailed = !checks.isRejected(op, reason);
+        if (reason == null || isOver() || !allows(op)) {
+            return;
         }
+        QuickChecks checks = probeChecks();
+        // A probe runs the design, and so can hang like a step.
+        Watchdog.beginStep(this::reportHang);
+        opsAndProbes.add(op);
+        probeFailed = !checks.isRejected(op, reason);
+    }
+
+    private QuickChecks probeChecks() {
+        if (probeChecks == null) {
+            probeChecks = new QuickChecks(twin.implementation());
+        }
+        return probeChecks;
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
+import dev.pagetwin.checker.model.twin.state.StateInvariantChecker;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
@@ -17,11 +18,9 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -42,23 +41,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * counts that go with it. Names are returned in the order of {@link Invariants#ALL} or {@link Monitors#ALL}.
  */
 public final class Oracle {
-    // The positions in Invariants.ALL of the step invariants and of the state invariants.
-    private static final int[] STEP_RULE_INDICES = indices(Invariant::isAboutSteps);
-    private static final int[] STATE_RULE_INDICES = indices(invariant -> !invariant.isAboutSteps());
+    /** The positions of the step invariants in {@link Invariants#ALL}, which also has the state invariants. */
+    private static final int[] STEP_RULE_INDICES = IntStream.range(0, Invariants.ALL.size())
+            .filter(i -> Invariants.ALL.get(i).isAboutSteps())
+            .toArray();
 
-    // The code of those invariants: STATE_RULES[i] belongs to the invariant at STATE_RULE_INDICES[i], and likewise for
-    // steps. The casts are done once, here, because a cast takes as long as evaluating a typical rule.
-    private static final Invariant.StateRule[] STATE_RULES = IntStream.of(STATE_RULE_INDICES)
-            .mapToObj(i -> (Invariant.StateRule) Invariants.ALL.get(i).rule())
-            .toArray(Invariant.StateRule[]::new);
+    /** The code of each of those invariants. Cast only once, since a cast takes as long as a typical rule. */
     private static final Invariant.StepRule[] STEP_RULES = IntStream.of(STEP_RULE_INDICES)
             .mapToObj(i -> (Invariant.StepRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StepRule[]::new);
 
-    /** How often the precondition of each of {@link Invariants#ALL} was met. */
-    private final long[] invariantHits = new long[Invariants.ALL.size()];
+    private final StateInvariantChecker stateInvariants = new StateInvariantChecker();
 
-    /** How often the precondition of each of {@link Monitors#ALL} was met. */
+    /** The hits of the step invariants, by position in {@link Invariants#ALL}. */
+    private final long[] stepInvariantHits = new long[Invariants.ALL.size()];
+
+    /** The hits of the monitors, by position in {@link Monitors#ALL}. */
     private final long[] monitorHits = new long[Monitors.ALL.size()];
 
     /**
@@ -78,22 +76,6 @@ public final class Oracle {
      */
     private final Map<BlockChange, Long> blockChanges = new EnumMap<>(BlockChange.class);
 
-    /** The last state checked. Many steps change nothing, so this and the next three fields cache the result. */
-    private @Nullable Machine lastState;
-
-    private @Nullable Accounting lastAccounting;
-    private List<String> lastBroken = List.of();
-
-    /** How often the last state met the precondition of each of {@link Invariants#ALL}. */
-    private final long[] lastHits = new long[Invariants.ALL.size()];
-
-    /** The positions in {@link Invariants#ALL} of the invariants that a predicate accepts. */
-    private static int[] indices(Predicate<Invariant> wanted) {
-        return IntStream.range(0, Invariants.ALL.size())
-                .filter(i -> wanted.test(Invariants.ALL.get(i)))
-                .toArray();
-    }
-
     /** The names of the violated state invariants, assuming correct reference counts. */
     public List<String> brokenStateInvariants(Machine m) {
         ReferenceCounts counts = referenceCounts;
@@ -107,18 +89,7 @@ public final class Oracle {
 
     /** The names of the state invariants that a state with these reference counts violates. */
     public List<String> brokenStateInvariants(Machine m, Accounting accounting) {
-        if (m == lastState && Objects.equals(accounting, lastAccounting)) {
-            // The result is cached. Count the hits as if the rules had run again.
-            for (int i = 0; i < invariantHits.length; i++) {
-                invariantHits[i] += lastHits[i];
-            }
-            return new ArrayList<>(lastBroken);
-        }
-        List<String> broken = judgeStateRules(m, accounting, /* includesSlowRules= */ true);
-        lastState = m;
-        lastAccounting = accounting;
-        lastBroken = List.copyOf(broken);
-        return broken;
+        return stateInvariants.broken(m, accounting);
     }
 
     /**
@@ -127,32 +98,7 @@ public final class Oracle {
      * reference counts are known to equal the specification's.
      */
     List<String> brokenStateInvariantsWithoutCounting(Machine m, Accounting accounting) {
-        // This overwrites lastHits with the hits of fewer rules, so the cache becomes invalid.
-        lastState = null;
-        return judgeStateRules(m, accounting, /* includesSlowRules= */ false);
-    }
-
-    /** Evaluates the state invariants, adds up their hits, and returns the names of the broken ones. */
-    private List<String> judgeStateRules(Machine m, Accounting accounting, boolean includesSlowRules) {
-        List<String> broken = new ArrayList<>();
-        for (int rule = 0; rule < STATE_RULES.length; rule++) {
-            int invariant = STATE_RULE_INDICES[rule];
-            Checks checks = new Checks();
-            if (includesSlowRules || !isSlow(Invariants.ALL.get(invariant))) {
-                STATE_RULES[rule].judge(m, accounting, checks);
-            }
-            lastHits[invariant] = checks.reached();
-            invariantHits[invariant] += lastHits[invariant];
-            if (!checks.broken().isEmpty()) {
-                broken.add(Invariants.ALL.get(invariant).name());
-            }
-        }
-        return broken;
-    }
-
-    /** Whether an invariant counts the holders of each page, which takes quadratic time. */
-    private static boolean isSlow(Invariant invariant) {
-        return invariant.attributes().contains(Invariant.Attribute.COUNTS_HOLDERS);
+        return stateInvariants.brokenExceptSlow(m, accounting);
     }
 
     /** The names of the step invariants that a step violates. */
@@ -163,9 +109,9 @@ public final class Oracle {
     /**
      * Like {@link #brokenStepInvariants(TakenStep)}, and also tells which invariants had a hit.
      *
-     * @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets
+     * @param onHit gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets
      */
-    public List<String> brokenStepInvariants(TakenStep step, IntConsumer applied) {
+    public List<String> brokenStepInvariants(TakenStep step, IntConsumer onHit) {
         List<String> broken = new ArrayList<>();
         // These rules apply neither to a rejected step, which has not happened, nor to a bulk call. A bulk call is a
         // whole system call over many pages, whereas the rules describe single operations.
@@ -177,8 +123,8 @@ public final class Oracle {
             int invariant = STEP_RULE_INDICES[rule];
             STEP_RULES[rule].judge(step, checks);
             if (checks.reached() > 0) {
-                invariantHits[invariant] += checks.reached();
-                applied.accept(invariant);
+                stepInvariantHits[invariant] += checks.reached();
+                onHit.accept(invariant);
                 if (!checks.broken().isEmpty()) {
                     broken.add(Invariants.ALL.get(invariant).name());
                 }
@@ -232,7 +178,7 @@ public final class Oracle {
 
     /** How often an invariant's precondition was met, by index in {@link Invariants#ALL}. */
     public long preconditionHits(int invariant) {
-        return invariantHits[invariant];
+        return stateInvariants.hits(invariant) + stepInvariantHits[invariant];
     }
 
     /**
@@ -254,8 +200,8 @@ public final class Oracle {
 
     /** Reports the coverage counts. */
     void reportCoverage(RunObserver observer) {
-        for (int i = 0; i < invariantHits.length; i++) {
-            observer.onPreconditionHits(Invariants.ALL.get(i).name(), invariantHits[i]);
+        for (int i = 0; i < Invariants.ALL.size(); i++) {
+            observer.onPreconditionHits(Invariants.ALL.get(i).name(), preconditionHits(i));
         }
         for (int i = 0; i < monitorHits.length; i++) {
             observer.onPreconditionHits(Monitors.ALL.get(i).name(), monitorHits[i]);

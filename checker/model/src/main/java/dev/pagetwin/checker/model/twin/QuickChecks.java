@@ -21,22 +21,21 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * {@link StepChecker} makes all checks at once. Here each method makes only some of them, so that a search can skip the
  * checks whose answer it already knows. The two sides must be in the same state before each step.
  *
- * <p>This class never reports a failure itself. If a method returns false or {@link #WRONG}, the search calls {@link
- * #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. If the design throws, the methods
- * here catch the exception and keep it for {@code judgeLastStep}.
+ * <p>This class never reports a failure itself. If a check fails, the search calls {@link #judgeLastStep}, and the
+ * {@code StepChecker} decides and describes the failure. If the <em>design</em> (the code under test) throws, the check
+ * fails too, and the exception is kept for {@code judgeLastStep}.
  *
- * <p>The <em>design</em> is the scheme for managing memory tags that is under test, and {@code spec} is always the
- * specification's state. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
- * TLB flushes. A monitor <em>applies</em> to a step if the step has events of the kind that it judges.
+ * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes. A
+ * monitor <em>applies</em> to a step if the step has events of the kind that it judges. To measure coverage, a search
+ * gets these monitors as a bit mask; see {@link Oracle#appliedMonitors}.
  */
 public final class QuickChecks {
     /** Marks an operation that the specification accepts, in the array {@code reasons} of {@link #rejectsAlike}. */
     public static final int ENABLED = -1;
 
-    /** The value of {@link #runAndCheckEvents} for a wrong result or a violated monitor. */
+    /** Takes the place of the mask of applied monitors if a check has failed. */
     public static final int WRONG = -1;
 
-    /** The value of {@link #runAndCheckEvents} for a correct step to which no monitor applies. */
     private static final int NO_MONITOR_APPLIED = 0;
 
     private final Implementation impl;
@@ -72,8 +71,7 @@ public final class QuickChecks {
      * Runs a step, and checks its result and hardware events.
      *
      * @param binding calls the kernel's method for this kind of operation
-     * @return {@link #WRONG} if a check fails; otherwise a bit mask with one bit for each monitor that has applied,
-     *     which the search uses to measure coverage
+     * @return the mask of applied monitors, or {@link #WRONG} if the result is wrong or a monitor is broken
      */
     public int runAndCheckEvents(Binding binding, Op op, Machine before, Result expected) {
         try {
@@ -93,7 +91,7 @@ public final class QuickChecks {
      * What happened in a step that raced with another CPU's access.
      *
      * @param result the implementation's result
-     * @param appliedMonitors a bit mask of the monitors that have applied to the other CPU's events, or {@link #WRONG}
+     * @param appliedMonitors the mask of monitors that have applied to the other CPU's events, or {@link #WRONG}
      * @param hardwareUpdate the update of the young or dirty bit by hardware, or null if the access changed no PTE
      * @param overlapped whether the access really happened during the step, and not after it
      */
@@ -177,18 +175,12 @@ public final class QuickChecks {
     // ---- states
 
     /**
-     * Whether the implementation's state matches {@code spec}, apart from differences that no program can see. Also
-     * checks the kernel's data structures, and the invariants that the design's author has added. The caller checks the
-     * specification's invariants.
+     * Whether the implementation is in the specification's state {@code spec}, apart from differences that no program
+     * can see, and {@link #passesSelfChecks passes its self-checks}. The caller checks the specification's invariants.
      */
     public boolean isConsistent(Machine spec) {
         try {
-            if (!impl.matchesExactly(spec) && !matchesWithTolerances(spec)) {
-                return false;
-            }
-            // Throws if the kernel's data structures are inconsistent.
-            kernel.checkRep();
-            return impl.ownProperties().brokenInvariants(spec).isEmpty();
+            return (impl.matchesExactly(spec) || matchesWithTolerances(spec)) && passesSelfChecks(spec);
         } catch (Throwable e) {
             lastFailure = CaughtExceptions.findRealFailure(e);
             return false;
@@ -198,6 +190,16 @@ public final class QuickChecks {
     /** The slow comparison, which permits the invisible differences that {@link Abstraction} lists. */
     private boolean matchesWithTolerances(Machine spec) {
         return impl.machine(spec).equals(spec) && impl.accounting(spec).equals(impl.expectedAccounting(spec));
+    }
+
+    /** Like {@link #isConsistent}, but permits no difference at all. */
+    public boolean isExactlyIn(Machine spec) {
+        try {
+            return impl.matchesExactly(spec) && passesSelfChecks(spec);
+        } catch (Throwable e) {
+            lastFailure = CaughtExceptions.findRealFailure(e);
+            return false;
+        }
     }
 
     /** Like {@link #isExactlyIn}, and the specification's invariants hold too. */
@@ -213,20 +215,12 @@ public final class QuickChecks {
     }
 
     /**
-     * Like {@link #isConsistent}, but permits no difference at all between the implementation's state and {@code spec}.
+     * Whether the invariants that the design's author has added hold. Throws if the kernel's data structures are
+     * inconsistent.
      */
-    public boolean isExactlyIn(Machine spec) {
-        try {
-            if (!impl.matchesExactly(spec)) {
-                return false;
-            }
-            // Throws if the kernel's data structures are inconsistent.
-            kernel.checkRep();
-            return impl.ownProperties().brokenInvariants(spec).isEmpty();
-        } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
-            return false;
-        }
+    private boolean passesSelfChecks(Machine spec) {
+        kernel.checkRep();
+        return impl.ownProperties().brokenInvariants(spec).isEmpty();
     }
 
     /**

@@ -55,36 +55,56 @@ public final class RaceSweep {
         if (failsAlone) {
             return op;
         }
-        // The candidates are the races that could matter to the PTE writes that the step has just made.
-        for (PteRace candidate : alone.raceWindows().atEachWrite()) {
-            Raced failing = candidate.isPossible(before) ? firstFailure(earlier, before, op, candidate) : null;
-            if (failing != null) {
-                return failing;
+        // Try the races that could matter to the PTE writes that the step has just made.
+        for (PteRace race : alone.raceWindows().atEachWrite()) {
+            if (race.isPossible(before)) {
+                Raced failing = race.access() == RacingAccess.GUP
+                        ? tryLocklessRead(earlier, before, op, race)
+                        : tryLoadOrStore(earlier, before, op, race);
+                if (failing != null) {
+                    return failing;
+                }
             }
         }
         return op;
     }
 
+    /** Returns the step with this race if it fails, or else null. */
+    private @Nullable Raced tryLoadOrStore(List<Op> earlier, Machine before, Op op, PteRace race) {
+        return tryRace(earlier, before, op, race) == Verdict.FAILED ? new Raced(op, race) : null;
+    }
+
     /**
-     * Runs the step with a race. Returns the step with that race if it fails, or else null. A racing load or store is
-     * tried only at the moment that {@code first} gives. For a lockless reader, the step runs before the reader's first
-     * PTE read, in the next try before its second, and so on through all its reads.
+     * Runs the step before the reader's first PTE read, in the next try before its second, and so on through all its
+     * reads. Returns the step with the first race that fails, or else null.
      */
-    private @Nullable Raced firstFailure(List<Op> earlier, Machine before, Op op, PteRace first) {
-        PteRace race = first;
-        while (true) {
-            Raced raced = new Raced(op, race);
-            QuickChecks quick = new QuickChecks(bootAndReplay(earlier), monitors);
-            QuickChecks.RacedStepResult run = quick.runWithRace(raced, before);
-            if (!passesQuickChecks(op, race, before, run, quick) && failsFullCheck(earlier, before, raced)) {
-                return raced;
-            }
-            // overlapped() is false if the reader has finished before its read with this number.
-            if (race.access() != RacingAccess.GUP || !run.overlapped()) {
-                return null;
-            }
+    private @Nullable Raced tryLocklessRead(List<Op> earlier, Machine before, Op op, PteRace atFirstRead) {
+        PteRace race = atFirstRead;
+        Verdict verdict = tryRace(earlier, before, op, race);
+        while (verdict == Verdict.PASSED) {
+            // The same race, one read later.
             race = race.at(/* countsWrites= */ false, race.number() + 1);
+            verdict = tryRace(earlier, before, op, race);
         }
+        return verdict == Verdict.FAILED ? new Raced(op, race) : null;
+    }
+
+    /** How a step with a race has ended. */
+    private enum Verdict {
+        FAILED,
+        PASSED,
+        /** The moment of the race never came. For example, it was a reader's fifth read, but the reader made four. */
+        PASSED_WITHOUT_OVERLAP
+    }
+
+    private Verdict tryRace(List<Op> earlier, Machine before, Op op, PteRace race) {
+        Raced raced = new Raced(op, race);
+        QuickChecks quick = new QuickChecks(bootAndReplay(earlier), monitors);
+        QuickChecks.RacedStepResult run = quick.runWithRace(raced, before);
+        if (!passesQuickChecks(op, race, before, run, quick) && failsFullCheck(earlier, before, raced)) {
+            return Verdict.FAILED;
+        }
+        return run.overlapped() ? Verdict.PASSED : Verdict.PASSED_WITHOUT_OVERLAP;
     }
 
     /** Runs the step again with every check. The quick checks can prove a pass, but not a failure. */

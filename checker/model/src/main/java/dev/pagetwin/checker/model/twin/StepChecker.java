@@ -2,14 +2,11 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.guard.CrashRule;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.guard.LostMemory;
 import dev.pagetwin.checker.model.twin.Implementation.ObservedState;
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.impl.arch.contpte.WrongYoungBit;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -36,14 +33,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
  * cost, and leave all other steps to this class.
  *
- * <p>The <em>design</em> is the part of the implementation that manages memory tags. The specification leaves it some
- * <em>legal choices</em>, such as when to restore a page's tags; {@link Refinement} lists them. Whatever it chooses, it
- * must keep each <em>promise</em>, a rule for all designs ({@link DesignPromise}). {@link Compare} selects how strict
- * the comparison is:
+ * <p>The <em>design</em> is the part of the implementation that manages memory tags. {@link Refinement} lists the
+ * <em>legal choices</em> that it may have, such as when to restore a page's tags. {@link Compare} selects how strict
+ * the comparison is: the comparison is:
  *
  * <ul>
  *   <li>{@code STATE}: any difference fails, so the design has no choices.
- *   <li>{@code REFINEMENT}: the design may make legal choices. Only a broken promise, invariant or monitor fails.
+ *   <li>{@code REFINEMENT}: the design may make legal choices, and only other differences fail.
  *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish.
  *   <li>{@code RESULTS}: only what the steps return is compared.
  * </ul>
@@ -132,18 +128,11 @@ public final class StepChecker {
         // follow. Otherwise read the state without the differences that no program can see.
         ObservedState after = compare.permitsDesignChoices() ? impl.observeActualTags(spec) : impl.observe(spec);
 
-        List<String> broken = brokenInvariants(spec, after);
-        if (op != null) {
-            // The design may have chosen whether saving tags fails. Give the step invariants an operation that says so.
-            Op taken = compare.permitsDesignChoices() ? Refinement.chosen(op, answer) : op;
-            broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
-        }
-        broken.addAll(oracle.brokenMonitors(before, events));
-        broken.addAll(impl.ownProperties().brokenInvariants(after.machine()));
+        List<String> broken = brokenRules(op, before, spec, answer, after, events);
         if (compare.permitsDesignChoices()) {
             // Some invariants and monitors only describe how arm64 manages tags. Another design need not obey them.
-            broken.removeIf(property -> Refinement.permits(property, after.machine(), after.accounting(), events));
-            // An invariant's name tells the user more, so look for a broken promise only if nothing else is broken.
+            broken.removeIf(rule -> Refinement.permits(rule, after.machine(), after.accounting(), events));
+            // An invariant's name tells the user more, so look for other differences only if nothing else is broken.
             if (broken.isEmpty()) {
                 broken.addAll(brokenPromise(allowed, answer, after));
             }
@@ -155,11 +144,46 @@ public final class StepChecker {
         }
         // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
-        // The reference, pagetwin's own design, behaves as the specification does. Any difference is a legal choice.
+        // The reference is pagetwin's own design. It behaves exactly as the specification does.
         boolean differsFromReference =
                 allowed.differsFromReference() || !after.machine().equals(spec);
         // The next step starts from the observed state, with the extra dirty bits that contpte may have caused.
         return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after.machine()), differsFromReference);
+    }
+
+    /** The names of the broken invariants and monitors, including the invariants that the design's author has added. */
+    private List<String> brokenRules(
+            @Nullable Op op,
+            Machine before,
+            Machine spec,
+            Result answer,
+            ObservedState after,
+            List<HardwareEvent> events) {
+        List<String> broken = brokenStateInvariants(spec, after);
+        if (op != null) {
+            // An operation says whether its allocation fails. If that is the design's choice, make the two agree.
+            Op taken = compare.permitsDesignChoices() ? Refinement.chosen(op, answer) : op;
+            broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
+        }
+        broken.addAll(oracle.brokenMonitors(before, events));
+        broken.addAll(impl.ownProperties().brokenInvariants(after.machine()));
+        return broken;
+    }
+
+    /**
+     * Some state invariants count the holders of each page, such as the PTEs that map it, and take quadratic time. A
+     * large machine skips these invariants if its mappings and counts equal the specification's.
+     */
+    private List<String> brokenStateInvariants(Machine spec, ObservedState after) {
+        return ModelSize.isLarge(spec.bounds()) && hasCorrectMappingsAndCounts(spec, after)
+                ? oracle.brokenStateInvariantsWithoutCounting(after.machine(), after.accounting())
+                : oracle.brokenStateInvariants(after.machine(), after.accounting());
+    }
+
+    private boolean hasCorrectMappingsAndCounts(Machine spec, ObservedState after) {
+        // No legal choice changes a mapping.
+        boolean differsOnlyByLegalChoices = Refinement.brokenBy(spec, after.machine()) == null;
+        return differsOnlyByLegalChoices && after.accounting().equals(impl.expectedAccounting(after.machine()));
     }
 
     /** Whether the two sides differ, although the comparison leaves the design no choices. */
@@ -181,11 +205,10 @@ public final class StepChecker {
     }
 
     /**
-     * Returns the name of the promise that a design breaks, as a list of one. Empty if the design differs from the
-     * specification only by its legal choices.
+     * A difference that is no legal choice breaks a {@link DesignPromise}, a rule for all designs. Returns the name of
+     * that promise as a list of one, or an empty list if there is no such difference.
      */
     private static List<String> brokenPromise(AllowedOutcome allowed, Result answer, ObservedState after) {
-        // If the result is right, look for a broken promise in the state. A wrong result always breaks a promise.
         DesignPromise promise = answer.equals(allowed.result())
                 ? Refinement.brokenBy(allowed.machine(), after.machine())
                 : Refinement.brokenBy(answer);
@@ -193,30 +216,11 @@ public final class StepChecker {
     }
 
     /**
-     * The names of the state invariants that the observed state breaks. Some invariants count the holders of each page,
-     * such as the PTEs that map it, and take quadratic time. A large machine skips these invariants if its mappings and
-     * counts equal the specification's.
-     */
-    private List<String> brokenInvariants(Machine spec, ObservedState after) {
-        // brokenBy() returns null if the two states differ only by legal choices. No legal choice changes a mapping.
-        boolean needsNoCounting = ModelSize.isLarge(spec.bounds())
-                && Refinement.brokenBy(spec, after.machine()) == null
-                && after.accounting().equals(impl.expectedAccounting(after.machine()));
-        return needsNoCounting
-                ? oracle.brokenStateInvariantsWithoutCounting(after.machine(), after.accounting())
-                : oracle.brokenStateInvariants(after.machine(), after.accounting());
-    }
-
-    /**
      * Runs and judges a step for {@link Compare#STATE}. This adds two checks: the state must not have changed since the
      * previous step, and a rejected step must not change even the kernel's internal state.
      */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
-        List<Difference> changes = new ArrayList<>();
-        // First look for changes since the previous step.
-        for (Difference change : impl.differences(before, impl.observe(before))) {
-            changes.add(new Difference(change.place().prefixedWith("between steps"), change.spec(), change.impl()));
-        }
+        List<Difference> changes = changesSincePreviousStep(before);
         Kernel kernel = impl.kernel();
         // If the step is to be rejected, save the kernel's internal state for a comparison afterwards.
         boolean isRejected = op.guard(before) != null;
@@ -230,6 +234,14 @@ public final class StepChecker {
                     new Difference("internal state", /* spec= */ "as before the rejection", /* impl= */ "changed"));
         }
         return changes.isEmpty() ? judged : judged.withDifferences(changes, number);
+    }
+
+    private List<Difference> changesSincePreviousStep(Machine spec) {
+        List<Difference> changes = new ArrayList<>();
+        for (Difference change : impl.differences(spec, impl.observe(spec))) {
+            changes.add(new Difference(change.place().prefixedWith("between steps"), change.spec(), change.impl()));
+        }
+        return changes;
     }
 
     /**
@@ -251,25 +263,7 @@ public final class StepChecker {
      */
     JudgedStep judgeCrash(Outcome specified, Throwable thrown, int number) {
         Throwable failure = CaughtExceptions.findRealFailure(thrown);
-        List<String> broken = compare.permitsDesignChoices() ? List.of(propertyBrokenBy(failure)) : List.of();
+        List<String> broken = compare.permitsDesignChoices() ? List.of(CrashRule.nameFor(failure)) : List.of();
         return JudgedStep.failed(specified, Divergence.ofException(number, failure, broken));
-    }
-
-    /** The name of the rule that the design has broken by this exception. The types of its causes count too. */
-    private static String propertyBrokenBy(Throwable thrown) {
-        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof LostMemory) {
-                return "NoLeakedTagStorage";
-            }
-            if (cause instanceof WrongYoungBit) {
-                return DesignPromise.PAGE_TABLES.property();
-            }
-            if (cause instanceof LockRules.Violation violation) {
-                return violation.promise().property();
-            }
-        }
-        // A RepError means that the data structures of core mm are corrupt. Any other exception breaks the promise that
-        // the design's methods return normally.
-        return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
     }
 }

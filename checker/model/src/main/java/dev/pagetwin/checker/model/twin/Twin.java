@@ -203,8 +203,9 @@ public final class Twin {
      */
     public @Nullable Divergence step(Op op) {
         Op taken = beginStep(op);
-        JudgedStep judged = checker.step(taken, machine, ops.size());
-        return reportReachedConditions(finishStep(taken, judged));
+        finishStep(taken, checker.step(taken, machine, ops.size()));
+        reportConditionsUnlessFailed();
+        return divergence;
     }
 
     /**
@@ -218,8 +219,9 @@ public final class Twin {
             return step(op);
         }
         Op taken = beginStep(op);
-        JudgedStep judged = shortcuts.stepSkippingInvariants(taken, machine, ops.size());
-        return reportReachedConditions(finishStep(taken, judged));
+        finishStep(taken, shortcuts.stepSkippingInvariants(taken, machine, ops.size()));
+        reportConditionsUnlessFailed();
+        return divergence;
     }
 
     /**
@@ -235,13 +237,16 @@ public final class Twin {
             return stepSkippingInvariants(op);
         }
         Op taken = beginStep(op);
-        return finishStep(taken, shortcuts.stepWithoutStateComparison(taken, machine, ops.size()));
+        finishStep(taken, shortcuts.stepWithoutStateComparison(taken, machine, ops.size()));
+        return divergence;
     }
 
     /** Judges the current state with every check. A divergence gets the number of the last step. */
     @Nullable
     Divergence checkState() {
-        return reportReachedConditions(moveToState(checker.judgeState(machine, ops.size())));
+        moveToState(checker.judgeState(machine, ops.size()));
+        reportConditionsUnlessFailed();
+        return divergence;
     }
 
     /**
@@ -273,35 +278,33 @@ public final class Twin {
     }
 
     /** Records the result of a judged step, tells the observer, and moves to the state after the step. */
-    private @Nullable Divergence finishStep(Op op, JudgedStep judged) {
+    private void finishStep(Op op, JudgedStep judged) {
         Result result = judged.outcome().result();
         results.add(result);
         observer.onStep(machine, op, result);
         if (judged.differsFromReference()) {
             observer.onDesignChoice(op);
         }
-        return moveToState(judged);
+        moveToState(judged);
     }
 
-    /** Makes the state after a judged step the current state. Returns the failure of that step, or null. */
-    private @Nullable Divergence moveToState(JudgedStep judged) {
+    /** Makes the state after a judged step the current state, and records the step's failure if it has one. */
+    private void moveToState(JudgedStep judged) {
         machine = judged.outcome().machine();
         hasAdoptedDesignChoice |= judged.differsFromReference();
         divergence = judged.divergence();
         // Some monitors do not fail a step, but ask that a person reviews it. Pass their names on.
         oracle.reportReviews(observer);
-        return judged.divergence();
     }
 
     /**
-     * A design's author can name conditions that the tests should reach at least once. Unless the step has failed,
-     * tells the observer whether each condition holds now. Returns {@code failure} unchanged.
+     * A design's author can name conditions that the tests should reach at least once. Tells the observer whether each
+     * condition holds now.
      */
-    private @Nullable Divergence reportReachedConditions(@Nullable Divergence failure) {
-        if (failure == null) {
+    private void reportConditionsUnlessFailed() {
+        if (divergence == null) {
             impl.ownProperties().conditionsReached(machine).forEach(observer::onConditionChecked);
         }
-        return failure;
     }
 
     @Override

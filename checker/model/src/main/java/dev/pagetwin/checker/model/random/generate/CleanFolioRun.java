@@ -146,16 +146,16 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     }
 
     /** Takes all steps of this run. The last steps are the cleanup, which reads back and frees all memory. */
-    public void run(LiveRun run, RaceSweep sweep, RandomNumbers random) {
+    public void run(LiveRun run, RaceSweep raceFinder, RandomNumbers random) {
         int order = preset.bounds().order();
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
         run.take(new Large.Fault(MM, START, order, Pfn.of(0)));
         // MADV_FREE makes the PTEs clean and old.
         run.take(new Batch.Free(MM, START));
         Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
-        // Before each step, the sweep tries all races. If it finds a race under which the implementation fails, the run
+        // Before each step, the finder tries all races. If it finds one under which the implementation fails, the run
         // takes the step with that race, and so fails too.
-        run.withRaces((op, stateBefore) -> sweep.withFailingRace(run.ops(), stateBefore, op));
+        run.withRaces((op, stateBefore) -> raceFinder.withFailingRace(run.ops(), stateBefore, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
             // Continue the call with a step that handles a whole batch of PTEs, if one applies.

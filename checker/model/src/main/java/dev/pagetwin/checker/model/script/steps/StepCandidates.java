@@ -5,7 +5,6 @@ import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.RaceReader;
-import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
@@ -18,7 +17,6 @@ import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.fork.Pin;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -29,16 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Fills in the arguments that a hand-written step omits. For example, a fault in a {@link StepFile} need not say which
- * frame it allocates. For each argument, this class holds the values to try: the value on the line, or else the
- * {@link ArgumentDefaults}. Each combination of values is a <em>candidate</em> step.
- *
- * <p>{@link #choose} normally picks the first <em>possible</em> candidate, which is one that the specification does not
- * reject. If all are rejected, the author gets an error with the reason for one candidate. A reason such as "this frame
- * is in use" would not help, since it only says that this class has picked the wrong frame. So {@code choose} prefers a
- * candidate that is rejected for any other reason. The first such candidate is called the <em>nearest miss</em>.
- *
- * <p>A file may model an older release of Linux, which lacks some operations. The parameter {@code inRelease} tests
- * whether the release has an operation.
+ * frame it allocates. Each way to fill them in, with values from {@link ArgumentDefaults}, is a <em>candidate</em>.
+ * {@link #choose} normally picks the first candidate that is <em>possible</em>: the specification does not reject it.
  */
 public final class StepCandidates {
     /**
@@ -52,51 +42,21 @@ public final class StepCandidates {
             Rejection.NOT_ALIGNED,
             Rejection.MM_EXISTS);
 
-    private final OpKind kind;
-
-    /** The values to try for each argument, in order of preference. */
-    private final List<List<@Nullable Object>> valuesByArgument;
-
-    /**
-     * The indices of the arguments. The candidates are enumerated as by nested loops, with one loop for each argument.
-     * This list begins with the argument of the innermost loop, which varies fastest.
-     */
-    private final List<Integer> fastestFirst = new ArrayList<>();
+    private final ArgumentCombinations combinations;
 
     /** An access by another CPU that races with the step, if the line has a {@code race=} argument; otherwise null. */
     private final @Nullable Race race;
 
     private StepCandidates(OpKind kind, List<List<@Nullable Object>> valuesByArgument, @Nullable Race race) {
         this.race = race;
-        this.kind = kind;
-        this.valuesByArgument = valuesByArgument;
-        for (int arg = 0; arg < valuesByArgument.size(); arg++) {
-            // Later arguments vary faster, so each argument goes to the front. The exception is the folio order, which
-            // varies slowest. That way, all frames are tried for a large folio before a smaller folio is tried.
-            if (kind.args().get(arg).name().equals("order")) {
-                fastestFirst.add(arg);
-            } else {
-                fastestFirst.add(0, arg);
-            }
-        }
+        this.combinations = new ArgumentCombinations(kind, valuesByArgument);
     }
 
     /** The candidates for a line. {@code file} is the file's name, for error messages. */
     static StepCandidates forWrittenStep(WrittenStep step, Bounds bounds, String file) throws CexException {
         List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
         for (OpKind.Arg arg : step.kind().args()) {
-            Word given = step.arguments().get(arg.name());
-            List<@Nullable Object> values = new ArrayList<>();
-            if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
-                // A pin that omits write= is always a pin for writing. If the author has forgotten the write fault
-                // before it, the pin is rejected with an error. Also trying write=no would hide that mistake.
-                values.add(true);
-            } else if (given == null) {
-                values.addAll(ArgumentDefaults.valuesToTry(arg, bounds));
-            } else {
-                // The line gives the value, so parse it.
-                values.add(new ArgumentValues(arg, bounds).readHandWritten(given));
-            }
+            List<@Nullable Object> values = valuesToTry(step, arg, bounds);
             if (values.isEmpty()) {
                 throw new CexException(
                         file,
@@ -108,6 +68,23 @@ public final class StepCandidates {
         }
         Word race = step.arguments().get(Raced.ARGUMENT);
         return new StepCandidates(step.kind(), valuesByArgument, race == null ? null : RaceReader.read(race, bounds));
+    }
+
+    /** The value that the line gives for an argument, or else the defaults in order of preference. */
+    private static List<@Nullable Object> valuesToTry(WrittenStep step, OpKind.Arg arg, Bounds bounds)
+            throws CexException {
+        Word given = step.arguments().get(arg.name());
+        List<@Nullable Object> values = new ArrayList<>();
+        if (given != null) {
+            values.add(new ArgumentValues(arg, bounds).readHandWritten(given));
+        } else if (step.kind().type() == Pin.class && arg.name().equals("write")) {
+            // A pin that omits write= is always a pin for writing. If the author has forgotten the write fault
+            // before it, the pin is rejected with an error. Also trying write=no would hide that mistake.
+            values.add(true);
+        } else {
+            values.addAll(ArgumentDefaults.valuesToTry(arg, bounds));
+        }
+        return values;
     }
 
     /**
@@ -126,8 +103,7 @@ public final class StepCandidates {
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
-        return forWrittenStep(step, machine.bounds(), /* file= */ "")
-                .choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
+        return forWrittenStep(step, machine.bounds(), /* file= */ "").chooseWithoutExpectation(machine);
     }
 
     /**
@@ -142,24 +118,20 @@ public final class StepCandidates {
         return new StepCandidates(kind, valuesByArgument, /* race= */ null);
     }
 
-    /** All possible candidates, or else only the nearest miss. Empty if there is no candidate at all. */
+    /**
+     * All possible candidates. If all are rejected, only the candidate that best explains why. Empty if there is no
+     * candidate at all.
+     */
     public List<Op> possibleOrNearest(Machine machine) {
         List<Op> possible = candidates().filter(op -> isPossible(op, machine)).toList();
-        boolean hasNoCandidates = valuesByArgument.stream().anyMatch(List::isEmpty);
-        if (!possible.isEmpty() || hasNoCandidates) {
+        if (!possible.isEmpty() || combinations.isEmpty()) {
             return possible;
         }
-        return List.of(choose(machine, /* expected= */ null, /* inRelease= */ op -> true));
+        return List.of(chooseWithoutExpectation(machine));
     }
 
-    /** {@code op.guard} returns the reason why the specification rejects a step, or null if the step is possible. */
-    private static boolean isPossible(Op op, Machine machine) {
-        return op.guard(machine) == null;
-    }
-
-    private static boolean isNearMiss(Op op, Machine machine) {
-        Rejection reason = op.guard(machine);
-        return reason != null && !WRONG_CHOICE.contains(reason);
+    private Op chooseWithoutExpectation(Machine machine) {
+        return choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
     }
 
     /**
@@ -168,10 +140,12 @@ public final class StepCandidates {
      * <ol>
      *   <li>if the line expects a rejection, the first candidate that is rejected for that reason;
      *   <li>the first possible candidate;
-     *   <li>the nearest miss;
+     *   <li>the first candidate whose rejection tells the author what is wrong;
      *   <li>the first candidate that the modelled release has;
      *   <li>the first candidate.
      * </ol>
+     *
+     * @param inRelease whether the release of Linux that the file models has an operation. Older releases lack some
      */
     Op choose(Machine machine, @Nullable Result expected, Predicate<Op> inRelease) {
         Op chosen = null;
@@ -182,7 +156,7 @@ public final class StepCandidates {
             chosen = firstPossible(machine, inRelease);
         }
         if (chosen == null) {
-            chosen = firstMatching(inRelease.and(op -> isNearMiss(op, machine)));
+            chosen = firstMatching(inRelease.and(op -> hasHelpfulRejection(op, machine)));
         }
         if (chosen == null) {
             chosen = firstMatching(inRelease);
@@ -200,31 +174,24 @@ public final class StepCandidates {
         return candidates().filter(test).findFirst().orElse(null);
     }
 
-    /**
-     * The candidates in order of preference. There may be very many, so they end at {@link ReplayCost#MAX_OPERATIONS}.
-     */
-    private Stream<Op> candidates() {
-        long count = 1;
-        for (List<@Nullable Object> choices : valuesByArgument) {
-            count = Math.min(count * choices.size(), ReplayCost.MAX_OPERATIONS);
-        }
-        return IntStream.range(0, (int) count).mapToObj(this::candidate);
+    /** {@code op.guard} returns the reason why the specification rejects a step, or null if the step is possible. */
+    private static boolean isPossible(Op op, Machine machine) {
+        return op.guard(machine) == null;
     }
 
-    /**
-     * The candidate with this index. For example, let the fastest argument have 3 values, and the next argument 2. Then
-     * index 5 selects value 5 % 3 = 2 of the fastest argument, and value (5 / 3) % 2 = 1 of the next.
-     */
+    /** A reason such as "this frame is in use" does not help the author, who has not picked the frame. */
+    private static boolean hasHelpfulRejection(Op op, Machine machine) {
+        Rejection reason = op.guard(machine);
+        return reason != null && !WRONG_CHOICE.contains(reason);
+    }
+
+    /** The candidates in order of preference. */
+    private Stream<Op> candidates() {
+        return IntStream.range(0, combinations.count()).mapToObj(this::candidate);
+    }
+
     private Op candidate(int index) {
-        List<@Nullable Object> values =
-                new ArrayList<>(Collections.<@Nullable Object>nCopies(valuesByArgument.size(), null));
-        int remaining = index;
-        for (int arg : fastestFirst) {
-            List<@Nullable Object> choices = valuesByArgument.get(arg);
-            values.set(arg, choices.get(remaining % choices.size()));
-            remaining /= choices.size();
-        }
-        Op op = kind.make(values);
+        Op op = combinations.operation(index);
         return race == null ? op : new Raced(op, race);
     }
 }

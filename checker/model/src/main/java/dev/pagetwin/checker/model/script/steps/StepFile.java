@@ -88,7 +88,7 @@ public final class StepFile {
                     "the file has more than " + CexLimits.MAX_FILE_BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
-        List<WrittenLine> steps = new ArrayList<>();
+        List<WrittenLine> lines = new ArrayList<>();
         for (Line line : StepFileLines.read(name, bytes)) {
             WordCursor words = line.words();
             Word keyword = keyword(words);
@@ -98,27 +98,27 @@ public final class StepFile {
                 if (words.hasMore()) {
                     throw words.next().unexpected("nothing after " + FinishKeyword.WORD);
                 }
-                steps.add(new WrittenLine.FinishLine(lineNumber));
+                lines.add(new WrittenLine.FinishLine(lineNumber));
             } else if (!StepSettings.KEYWORDS.contains(keyword.text())) {
-                steps.add(WrittenStep.parse(lineNumber, keyword, words));
-            } else if (steps.isEmpty()) {
+                lines.add(WrittenStep.parse(lineNumber, keyword, words));
+            } else if (lines.isEmpty()) {
                 settings.read(keyword, words);
             } else {
                 throw keyword.unexpected("a step; settings come before the first step");
             }
         }
-        if (steps.isEmpty() || steps.size() > CexLimits.MAX_STEPS) {
+        if (lines.isEmpty() || lines.size() > CexLimits.MAX_STEPS) {
             throw new CexException(
                     name,
                     /* line= */ 1,
                     /* column= */ 1,
-                    /* found= */ steps.size() + " steps",
+                    /* found= */ lines.size() + " steps",
                     /* expected= */ "1 to " + CexLimits.MAX_STEPS);
         }
-        return new StepFile(name, settings, steps);
+        return new StepFile(name, settings, lines);
     }
 
-    /** The first word after the optional step number. */
+    /** Consumes the optional step number and the word after it, and returns that word. */
     private static Word keyword(WordCursor words) {
         Word first = words.next();
         return first.text().matches("[0-9]+") ? words.next() : first;

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexPrinter;
-import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
@@ -39,11 +38,11 @@ final class StepSettings {
 
     private final String file;
 
-    /** The given sizes by name. A {@link Word} knows its place in the file, for error messages. */
-    private final Map<String, Word> sizes = new HashMap<>();
+    /** The sizes that the file gives, by name. A {@link Word} knows its place in the file, for error messages. */
+    private final Map<String, Word> givenSizes = new HashMap<>();
 
-    /** The given options by name. */
-    private final Map<String, Word> profile = new TreeMap<>();
+    /** The options that the file gives, by name. */
+    private final Map<String, Word> givenOptions = new TreeMap<>();
 
     private @Nullable Preset preset;
 
@@ -59,18 +58,23 @@ final class StepSettings {
         do {
             Word word = words.next();
             if (keyword.is("profile")) {
-                word.parseKeyValueInto(profile, BoundsReader.PROFILE_KEYS);
+                word.parseKeyValueInto(givenOptions, BoundsReader.PROFILE_KEYS);
             } else if (word.text().contains("=")) {
-                word.parseKeyValueInto(sizes, BoundsReader.SIZE_KEYS);
-            } else if (preset != null) {
-                throw word.unexpected("only one preset");
+                word.parseKeyValueInto(givenSizes, BoundsReader.SIZE_KEYS);
             } else {
-                preset = Presets.named(word.text());
-                if (preset == null) {
-                    throw word.unexpected("a preset; see pagetwin list presets");
-                }
+                readPreset(word);
             }
         } while (words.hasMore());
+    }
+
+    private void readPreset(Word name) throws CexException {
+        if (preset != null) {
+            throw name.unexpected("only one preset");
+        }
+        preset = Presets.named(name.text());
+        if (preset == null) {
+            throw name.unexpected("a preset; see pagetwin list presets");
+        }
     }
 
     /**
@@ -78,37 +82,56 @@ final class StepSettings {
      * inferred from the steps, and the options have their defaults.
      */
     Bounds bounds(List<WrittenLine> lines) throws CexException {
-        Preset base = preset;
-        Map<String, String> defaults = new HashMap<>();
-        if (base == null) {
-            InferredBounds.infer(lines, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
-        } else {
-            defaults.putAll(parsePairs(CexPrinter.formatBounds(base.bounds())));
-        }
-        Profile baseProfile = base == null ? Profile.DEFAULT : base.bounds().profile();
-        defaults.putAll(parsePairs(CexPrinter.formatProfile(baseProfile)));
-        Profile fullProfile = BoundsReader.readProfile(completedLine(BoundsReader.PROFILE_KEYS, profile, defaults));
-        Bounds bounds = BoundsReader.readBounds(completedLine(BoundsReader.SIZE_KEYS, sizes, defaults), fullProfile);
-        requireConsistent(bounds, fullProfile);
+        Map<String, String> defaults = defaultValues(lines);
+        WordCursor profileLine = SettingsText.lineWithDefaults(file, BoundsReader.PROFILE_KEYS, givenOptions, defaults);
+        Profile profile = BoundsReader.readProfile(profileLine);
+        WordCursor boundsLine = SettingsText.lineWithDefaults(file, BoundsReader.SIZE_KEYS, givenSizes, defaults);
+        Bounds bounds = BoundsReader.readBounds(boundsLine, profile);
+        requireStorageIfScrubbing(bounds);
+        requireRegionsIfClaiming(bounds);
+        requireSlotCacheInRelease(profile);
         return bounds;
     }
 
-    /** Refuses settings that are valid alone but not together. */
-    private void requireConsistent(Bounds bounds, Profile fullProfile) throws CexException {
-        // scrub=on gives every new page zero tags. regions= makes tag storage dynamic, so that a new page may have no
-        // storage for tags. The two conflict. No preset has both, so the file gave at least one: point the error there.
-        Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
-        if (scrubOrRegions != null) {
-            BoundsReader.requireStorageForScrub(bounds, scrubOrRegions);
+    /** The value that each size and option has if the file omits it. */
+    private Map<String, String> defaultValues(List<WrittenLine> lines) throws CexException {
+        Preset base = preset;
+        Map<String, String> defaults = new HashMap<>();
+        if (base == null) {
+            InferredBounds.infer(lines, givenSizes).forEach((name, size) -> defaults.put(name, size.toString()));
+        } else {
+            defaults.putAll(SettingsText.parsePairs(CexPrinter.formatBounds(base.bounds())));
         }
-        // claim= says when dynamic tag storage is taken back from ordinary data, so it needs regions=.
-        Word claim = profile.get("claim");
+        Profile baseProfile = base == null ? Profile.DEFAULT : base.bounds().profile();
+        defaults.putAll(SettingsText.parsePairs(CexPrinter.formatProfile(baseProfile)));
+        return defaults;
+    }
+
+    /**
+     * {@code scrub=on} gives every new page zero tags. That conflicts with {@code regions=}, with which the memory for
+     * tags is reserved on demand, so that a new page may have no place for tags.
+     */
+    private void requireStorageIfScrubbing(Bounds bounds) throws CexException {
+        // No preset has both settings. So if they conflict, the file gives at least one, and the error points there.
+        Word culprit = givenOptions.containsKey("scrub") ? givenOptions.get("scrub") : givenSizes.get("regions");
+        if (culprit != null) {
+            BoundsReader.requireStorageForScrub(bounds, culprit);
+        }
+    }
+
+    /** {@code claim=} says when the memory for tags is reserved. That has a meaning only with {@code regions=}. */
+    private void requireRegionsIfClaiming(Bounds bounds) throws CexException {
+        Word claim = givenOptions.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {
             throw claim.mistake("claim= needs tag storage; put ratio= and regions= in the bounds");
         }
+    }
+
+    /** The file must not turn the swap slot cache on if it models a release of Linux that has no such cache. */
+    private void requireSlotCacheInRelease(Profile profile) throws CexException {
         LinuxRelease release = release();
-        Word slotCache = profile.get("slotcache");
-        if (release != null && slotCache != null && fullProfile.slotCache() && !hasSlotCache(release)) {
+        Word slotCache = givenOptions.get("slotcache");
+        if (release != null && slotCache != null && profile.slotCache() && !hasSlotCache(release)) {
             throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
         }
     }
@@ -120,7 +143,7 @@ final class StepSettings {
 
     /** Whether the file says anything about the size of the machine. */
     boolean hasBounds() {
-        return preset != null || !sizes.isEmpty();
+        return preset != null || !givenSizes.isEmpty();
     }
 
     /** The release in the preset's name, as in {@code swap+fork@linux-5.10}; or null. */
@@ -137,50 +160,15 @@ final class StepSettings {
 
     /** The options on the file's profile line that have another value in {@code actual}, each as {@code key=value}. */
     List<String> missingFrom(Profile actual) {
-        Map<String, String> values = parsePairs(CexPrinter.formatProfile(actual));
+        Map<String, String> values = SettingsText.parsePairs(CexPrinter.formatProfile(actual));
         // formatProfile omits the default CPU, but the file may name it.
         values.put("cpu", actual.cpu().text());
         List<String> missing = new ArrayList<>();
-        profile.forEach((key, given) -> {
+        givenOptions.forEach((key, given) -> {
             if (!given.text().equals(values.get(key))) {
                 missing.add(key + "=" + given.text());
             }
         });
         return missing;
-    }
-
-    /** Parses text such as {@code mms=2 vas=4}. */
-    private static Map<String, String> parsePairs(String text) {
-        Map<String, String> pairs = new HashMap<>();
-        for (String pair : text.split(" ")) {
-            int equals = pair.indexOf('=');
-            pairs.put(pair.substring(0, equals), pair.substring(equals + 1));
-        }
-        return pairs;
-    }
-
-    /**
-     * Builds a line with {@code key=value} for each key: the value that the file gives, or else the default.
-     *
-     * <p>The parser's errors must point into the file, not into this new line. So each value from the file gets a
-     * {@link Line.Piece}, which maps its offset in the new line to its line and column in the file.
-     */
-    private WordCursor completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
-        StringBuilder text = new StringBuilder();
-        List<Line.Piece> pieces = new ArrayList<>(
-                List.of(new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0)));
-        for (String key : keys) {
-            Word word = given.get(key);
-            if (word != null) {
-                int lineNumber = word.line().pieces().get(0).lineNumber();
-                int keyColumn = word.offset() - (key + "=").length();
-                pieces.add(new Line.Piece(text.length(), lineNumber, keyColumn));
-            }
-            String value = word == null ? defaults.get(key) : word.text();
-            if (value != null) {
-                text.append(key).append('=').append(value).append(' ');
-            }
-        }
-        return new Line(file, text.toString(), pieces).words();
     }
 }

@@ -105,7 +105,7 @@ public final class Transcript {
         List<String> descriptions = new ArrayList<>();
         for (Va va : machine.bounds().vaIds()) {
             AbstractPage page = ModelPages.pageAt(machine, mm, va);
-            // Only the implementation knows whether a PTE has PTE_CONT.
+            // The specification does not model PTE_CONT, so ask the implementation.
             boolean hasPteCont = twin.implementation().isFolded(mm, va);
             descriptions.add(page.with(AbstractPage.Flag.CONT, hasPteCont).toString());
         }

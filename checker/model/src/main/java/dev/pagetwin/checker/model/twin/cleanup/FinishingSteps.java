@@ -119,9 +119,8 @@ final class FinishingSteps {
     }
 
     /**
-     * Whether an operation is a later step of a call, and not its first step. Such an operation is recognised by two of
-     * its declared attributes. It can complete some work. And it is rejected with {@code NO_SUCH_CALL} if no call is
-     * running.
+     * Whether an operation is a later step of a call, and not its first step. Such an operation can complete some work,
+     * and is rejected with {@code NO_SUCH_CALL} if no call is running.
      */
     private static boolean continuesCall(OpKind kind) {
         return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
@@ -152,11 +151,10 @@ final class FinishingSteps {
                     m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
-            // The folio has been copied, but the copy has not replaced it yet. Move makes that replacement. Take it if
-            // it would succeed, and else undo the migration. apply() only computes the outcome, and does not change m.
-            Op move = new Migrate.Move(head, /* busy= */ false);
-            boolean canMove = move.apply(m).result().equals(Result.OK);
-            return chooser.firstPossible(m, canMove ? move : new Migrate.Undo(head));
+            // The folio has been copied, but the copy has not replaced it yet. Replace it, or else undo the migration.
+            Op replace = new Migrate.Move(head, /* busy= */ false);
+            boolean wouldSucceed = replace.apply(m).result().equals(Result.OK); // apply() does not change m
+            return chooser.firstPossible(m, wouldSucceed ? replace : new Migrate.Undo(head));
         }
         // Turn each migration entry back into a PTE, and then unlock.
         Op remap = chooser.firstPossibleAtMappings(

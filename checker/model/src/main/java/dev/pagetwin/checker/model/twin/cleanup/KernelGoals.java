@@ -33,10 +33,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * it is done. A goal does not follow a fixed script. It lists the steps that could help, and takes the first that is
  * possible in {@code m}. So a goal works from any state, on a machine of any size.
  *
- * <p>An expression such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. Two inherited
- * methods choose among such steps. {@code firstPossible} returns the first step that the specification accepts and the
- * user has not forbidden. {@code withFreeFrames} looks for free frames with which a step is possible. Both return null
- * if they find nothing. A <em>call</em> is a system call or page fault, and may take several steps.
+ * <p>An expression such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. The inherited
+ * {@code firstPossible} picks among such steps, and {@code withFreeFrames} finds free frames for a step. Both return
+ * null if the specification or the user rules out every step. A <em>call</em> is a system call or page fault, and may
+ * take several steps.
  */
 public class KernelGoals extends StepChooser {
     /**
@@ -59,8 +59,8 @@ public class KernelGoals extends StepChooser {
     // ---- choices that random tests override
 
     /**
-     * A block of tag storage is RAM that holds either tags or data, and {@link TagStorageReuse} tests it by storing
-     * data in it. Returns the frames to use for that, as indices into a block of {@code blockPages} frames.
+     * Which frames of a block of tag storage (RAM that holds either tags or data) {@link TagStorageReuse} fills with
+     * data. The default, index 0, is only the block's first frame.
      */
     protected List<Integer> framesForData(int blockPages) {
         return List.of(0);
@@ -78,32 +78,29 @@ public class KernelGoals extends StepChooser {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
             boolean hasVma = m.alive(mm) && m.mm(mm).vmas().has(va);
-            // Without a VMA no fault can help. And if the specification accepts the access, no fault is needed.
-            if (!hasVma || isEnabled(m, access)) {
-                return null;
-            }
-            // If a call holds the mmap lock of the process, continue that call first.
-            Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
-            // If the process has to wait, finish the work of others that blocks it.
-            return ownStep == null ? FinishingSteps.ofAnyWork(this, m) : ownStep;
+            boolean needsFault = hasVma && !isEnabled(m, access);
+            return needsFault ? stepTowardsAccess(m, mm, va, write) : null;
         };
+    }
+
+    private @Nullable Op stepTowardsAccess(Machine m, MmId mm, Va va, boolean write) {
+        // If a call holds the mmap lock of the process, continue that call first.
+        Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
+        // If the process has to wait, finish the work of others that blocks it.
+        return ownStep == null ? FinishingSteps.ofAnyWork(this, m) : ownStep;
     }
 
     /** The step that begins the page fault of an access, or null if it has to wait. */
     protected final @Nullable Op fault(Machine m, MmId mm, Va va, boolean write) {
         Pte pte = m.mm(mm).ptes().get(va);
-        Offset offset = m.mm(mm).vmas().at(va).offset();
+        Offset shmemOffset = m.mm(mm).vmas().at(va).offset();
         if (pte instanceof Pte.Present entry && entry.waits()) {
             // The PTE is inaccessible until the page has storage for its tags. Make it accessible if the storage is
             // there by now, and otherwise begin to reserve the storage.
             return firstPossible(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
         }
-        if (offset != null) {
-            // The VMA maps the shmem file. If the file has a page at this offset, map the page, or look it up in swap.
-            // If the file has a hole there, add a new page.
-            return m.file().entries().has(offset)
-                    ? firstPossible(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
-                    : withFreeFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
+        if (shmemOffset != null) {
+            return shmemFault(m, mm, va, write, shmemOffset);
         }
         if (pte == null) {
             return anonymousFault(m, mm, va, write);
@@ -114,8 +111,18 @@ public class KernelGoals extends StepChooser {
         if (pte instanceof Pte.Zero) {
             return withFreeFrames(m, ORDER_0, page -> new ZeroPage.Cow(mm, va, page));
         }
-        // The page is present, so this is a write to a read-only PTE: reuse the page, whether a PTE or a PMD maps it,
-        // or else copy it.
+        return writeProtectionFault(m, mm, va);
+    }
+
+    /** Maps the shmem file's page or looks it up in swap. If the file has a hole at this offset, adds a new page. */
+    private @Nullable Op shmemFault(Machine m, MmId mm, Va va, boolean write, Offset offset) {
+        return m.file().entries().has(offset)
+                ? firstPossible(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
+                : withFreeFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
+    }
+
+    /** For a write to a present, read-only page: reuses the page, whether a PTE or a PMD maps it, or else copies it. */
+    private @Nullable Op writeProtectionFault(Machine m, MmId mm, Va va) {
         Op reuse = firstPossible(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
         return reuse != null
                 ? reuse
@@ -164,19 +171,23 @@ public class KernelGoals extends StepChooser {
 
     /** Moves a folio to other frames. */
     public Goal migrate(Pfn page) {
-        // The step that copies the folio into free frames of the same order.
-        Goal copy = m -> m.free(page)
-                ? null
-                : withFreeFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
-        // Unmap the folio, take the copy step a single time, and then finish the migration.
+        Goal copy = m -> copyStep(m, page);
         return unmapForMigration(page).then(copy.once()).then(finishAllWork());
+    }
+
+    /** The step that copies a migrating folio into free frames of the same order, or null. */
+    private @Nullable Op copyStep(Machine m, Pfn page) {
+        if (m.free(page)) {
+            return null;
+        }
+        return withFreeFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
     }
 
     /** Replaces the PTEs of a folio by migration entries. */
     public Goal unmapForMigration(Pfn page) {
-        // Isolate the folio, and then unmap one PTE after the other.
-        return goalOfOneStep(new Migrate.Isolate(page))
-                .then(m -> firstPossibleAtMappings(m, m.head(page), Migrate.Unmap::new));
+        Goal isolate = goalOfOneStep(new Migrate.Isolate(page));
+        Goal unmapEachPte = m -> firstPossibleAtMappings(m, m.head(page), Migrate.Unmap::new);
+        return isolate.then(unmapEachPte);
     }
 
     /** Finishes every call, and unlocks every folio. A running swapoff is left running. */

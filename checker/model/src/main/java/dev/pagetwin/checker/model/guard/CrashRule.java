@@ -1,0 +1,28 @@
+package dev.pagetwin.checker.model.guard;
+
+import dev.pagetwin.impl.RepError;
+import dev.pagetwin.impl.arch.contpte.WrongYoungBit;
+import dev.pagetwin.spec.refinement.DesignPromise;
+
+/** Says which rule a report names as broken when a design, the code under test, throws an exception. */
+public final class CrashRule {
+    private CrashRule() {}
+
+    /** The name of the rule that the design has broken by this exception. The types of its causes count too. */
+    public static String nameFor(Throwable thrown) {
+        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+            if (cause instanceof LostMemory) {
+                return "NoLeakedTagStorage";
+            }
+            if (cause instanceof WrongYoungBit) {
+                return DesignPromise.PAGE_TABLES.property();
+            }
+            if (cause instanceof LockRules.Violation violation) {
+                return violation.promise().property();
+            }
+        }
+        // A RepError means that the data structures of core mm are corrupt. Any other exception breaks the promise that
+        // the design's methods return normally.
+        return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
+    }
+}
