@@ -41,9 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class ChainStatistics {
     /**
-     * The statistics of the property that this thread runs. jqwik's lifecycle hooks get the object from
-     * {@link #ofProperty}. {@link CounterexampleHook} also stores it here, where the runs find it with {@link
-     * #current}.
+     * The statistics of the property that this thread runs, for {@link #current}. {@link CounterexampleHook} sets it.
      */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
 
@@ -54,8 +52,8 @@ final class ChainStatistics {
 
     private final List<String> presetOfEachRun = new ArrayList<>();
 
-    /** Remarks for the text of a PASS. */
-    private final Set<String> notes = new LinkedHashSet<>();
+    /** The warnings for a PASS that a run has found a bug, and that the test has caught the error. */
+    private final Set<String> caughtBugWarnings = new LinkedHashSet<>();
 
     /** What a PASS lists after "not tested:". */
     private final Set<String> notTestedItems = new LinkedHashSet<>();
@@ -69,22 +67,22 @@ final class ChainStatistics {
     private boolean hasFailed;
 
     /** The word for a run in messages: "chain" or "run". */
-    private String unit = "chain";
+    private String wordForRun = "chain";
 
     /** Whether the property has asked for chains or runs. If so, it must not pass unless at least one has run. */
     private boolean expectsRuns;
 
     /** The directory for the report of a failure. */
-    private Path reports = FailureReport.DEFAULT_DIRECTORY;
+    private Path reportDirectory = FailureReport.DEFAULT_DIRECTORY;
 
-    /** The statistics of the running property, from the store that jqwik's lifecycle hooks share. */
+    /** Returns the statistics of the running property to one of jqwik's lifecycle hooks, which share a store. */
     static ChainStatistics ofProperty() {
         return Store.getOrCreate(ChainStatistics.class, Lifespan.PROPERTY, ChainStatistics::new)
                 .get();
     }
 
     /**
-     * Returns the statistics of this thread's property. A user may also draw a chain with jqwik's
+     * Returns the statistics of the running property to a run. A user may also draw a chain with jqwik's
      * {@code Arbitrary.sample()}, outside any property. Such a chain gets a new object that nobody reads.
      */
     static ChainStatistics current() {
@@ -95,7 +93,7 @@ final class ChainStatistics {
     /** Notes that the property has asked for chains or runs, and the directory for the report of a failure. */
     void expectRuns(Path directory) {
         expectsRuns = true;
-        reports = directory;
+        reportDirectory = directory;
     }
 
     CoverageRequirements requirements() {
@@ -103,7 +101,7 @@ final class ChainStatistics {
     }
 
     Path reports() {
-        return reports;
+        return reportDirectory;
     }
 
     /**
@@ -128,17 +126,18 @@ final class ChainStatistics {
     }
 
     /**
-     * Records the start of a run, and returns the observer that counts its steps. {@code runUnit} is the word for the
-     * run in messages: "chain" or "run".
+     * Records the start of a run, and returns the observer that counts its steps.
+     *
+     * @param word what messages call the run: "chain" or "run"
      */
-    RunObserver recordRunStart(String runUnit, Design design, Preset preset) {
-        unit = runUnit;
+    RunObserver recordRunStart(String word, Design design, Preset preset) {
+        wordForRun = word;
         presetOfEachRun.add(preset.name());
         return stepsByDesign.computeIfAbsent(CoverageRequirements.nameOf(design), key -> new Coverage());
     }
 
     /** The step counts of all designs, added up. */
-    private Coverage total() {
+    private Coverage stepsOfAllDesigns() {
         Coverage total = new Coverage();
         stepsByDesign.values().forEach(total::add);
         return total;
@@ -153,7 +152,7 @@ final class ChainStatistics {
     void recordRunEnd(Twin twin) {
         boolean hasFoundBug = twin.divergence() != null;
         if (hasFoundBug) {
-            notes.add("the " + unit + "s found a bug, which the test catches");
+            caughtBugWarnings.add("the " + wordForRun + "s found a bug, which the test catches");
         } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
             // A run should end by reading back and freeing all pages. Here some pages are left, because the user has
             // excluded operations that are needed to free them.
@@ -175,11 +174,15 @@ final class ChainStatistics {
     void publishToJqwik() {
         presetOfEachRun.forEach(
                 preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));
-        total().operations().forEach((operation, counts) -> {
-            // failed() counts the steps that returned an error, such as ENOMEM. Those steps have taken effect too.
-            collect(operation, counts.taken() + counts.failed());
+        stepsOfAllDesigns().operations().forEach((operation, counts) -> {
+            collect(operation, effectiveSteps(counts));
             collect(REJECTED, counts.rejections());
         });
+    }
+
+    /** The number of steps that have taken effect: they succeeded, or returned an error such as ENOMEM. */
+    private static long effectiveSteps(Coverage.Counts counts) {
+        return counts.taken() + counts.failed();
     }
 
     private static void collect(String operation, long times) {
@@ -197,59 +200,77 @@ final class ChainStatistics {
         if (effective.isEmpty()) {
             return List.of("no step took effect; allow more operations");
         }
-        return requirements.findGaps(unit, presetOfEachRun, effective, stepsByDesign);
+        return requirements.findGaps(wordForRun, presetOfEachRun, effective, stepsByDesign);
     }
 
-    /** The operations that have taken effect at least once: they succeeded, or returned an error such as ENOMEM. */
+    /** The operations that have taken effect at least once. */
     private Set<String> effectiveOperations() {
         Set<String> effective = new HashSet<>();
-        total().operations().forEach((name, counts) -> {
-            if (counts.taken() + counts.failed() > 0) {
+        stepsOfAllDesigns().operations().forEach((name, counts) -> {
+            if (effectiveSteps(counts) > 0) {
                 effective.add(name);
             }
         });
         return effective;
     }
 
-    /** Says how many runs and steps there were, and in how many presets. */
-    private String summary() {
-        return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(total().steps(), "step") + " in "
-                + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
-    }
-
-    /** The text of a PASS: how much has run, what was not tested, and other notes. */
+    /** The text of a PASS: how much has run, some remarks, and what was not tested. */
     String textOfPass() {
         if (hasFailed) {
-            return "the expected failure came after " + Phrases.count(presetOfEachRun.size(), unit);
+            return "the expected failure came after " + Phrases.count(presetOfEachRun.size(), wordForRun);
         }
-        Coverage coverage = total();
-        List<String> notTested = new ArrayList<>(notTestedItems);
-        List<String> remarks = new ArrayList<>(notes);
-        // A design may have been loaded several times. Its first copy speaks for all copies.
-        for (CoverageRequirements.LoadedCopies copies : requirements.designs()) {
-            Design first = copies.first();
-            // The parts of the design that could not be checked.
-            notTested.addAll(first.notTestedRemarks());
-            if (first instanceof UserDesign userDesign) {
-                copies.mergeLineCoverageInto(userDesign);
-                remarks.addAll(userDesign.lineCoverage().notes());
-            }
-        }
-        // Some of pagetwin's rules do not fail a run when they are broken. They only ask a human to review the design.
-        remarks.addAll(coverage.reviewNotes());
-        // differing() lists the operations in which the design behaved correctly, but not like pagetwin's reference
-        // implementation.
-        if (!requirements.designs().isEmpty() && !coverage.differing().isEmpty()) {
-            remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
-                    + ", see strict()");
-        }
-        // ScopeSummary.SAMPLE_CAVEAT is the caveat that another seed may find more.
-        List<String> parts = new ArrayList<>(List.of(summary() + " " + ScopeSummary.SAMPLE_CAVEAT));
-        parts.addAll(remarks);
+        List<String> parts = new ArrayList<>();
+        parts.add(howMuchHasRun() + " " + ScopeSummary.SAMPLE_CAVEAT);
+        parts.addAll(caughtBugWarnings);
+        parts.addAll(lineCoverageRemarks());
+        parts.addAll(remarksForReview());
+        List<String> notTested = notTested();
         if (!notTested.isEmpty()) {
             parts.add("not tested: " + String.join("; ", notTested));
         }
         return String.join("; ", parts);
+    }
+
+    /** For example, "100 chains with 900 steps in 3 presets". */
+    private String howMuchHasRun() {
+        String runs = Phrases.count(presetOfEachRun.size(), wordForRun);
+        String steps = Phrases.count(stepsOfAllDesigns().steps(), "step");
+        String presets = Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
+        return runs + " with " + steps + " in " + presets;
+    }
+
+    /** Says which lines of the user's designs have run. A design that was loaded several times is reported once. */
+    private List<String> lineCoverageRemarks() {
+        List<String> remarks = new ArrayList<>();
+        for (CoverageRequirements.LoadedCopies copies : requirements.designs()) {
+            if (copies.first() instanceof UserDesign design) {
+                copies.mergeLineCoverageInto(design);
+                remarks.addAll(design.lineCoverage().notes());
+            }
+        }
+        return remarks;
+    }
+
+    /**
+     * Says what a design has done that does not fail a run, but that its author should look at: it has broken a rule
+     * that only warns, or has made another legal choice than pagetwin's reference implementation.
+     */
+    private List<String> remarksForReview() {
+        Coverage steps = stepsOfAllDesigns();
+        List<String> remarks = new ArrayList<>(steps.reviewNotes());
+        List<String> operationsUnlikeReference = steps.differing();
+        if (!requirements.designs().isEmpty() && !operationsUnlikeReference.isEmpty()) {
+            remarks.add("chooses otherwise than the reference in " + Phrases.first(3, operationsUnlikeReference)
+                    + ", see strict()");
+        }
+        return remarks;
+    }
+
+    /** What the property has left out, followed by the parts of its designs that could not be checked. */
+    private List<String> notTested() {
+        List<String> items = new ArrayList<>(notTestedItems);
+        requirements.designs().forEach(copies -> items.addAll(copies.first().notTestedRemarks()));
+        return items;
     }
 
     /** The details of what was tested, which only a property with {@code @StatisticsReport} prints. */

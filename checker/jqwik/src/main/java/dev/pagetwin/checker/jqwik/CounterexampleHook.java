@@ -35,7 +35,6 @@ import net.jqwik.api.lifecycle.TryExecutionResult;
 import net.jqwik.api.lifecycle.TryExecutor;
 import net.jqwik.api.lifecycle.TryLifecycleContext;
 import org.apiguardian.api.API;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A jqwik hook that post-processes the result of each property. jqwik finds the hook with {@code ServiceLoader}, so a
@@ -62,40 +61,9 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         ChainStatistics.CURRENT.set(statistics);
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
         statistics.publishToJqwik();
-        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
-            return failIfTooLittleWasTested(result, statistics);
-        }
-        Throwable thrown = result.throwable().orElse(null);
-        // pagetwin has already tried to shorten this failure, without success. Report it as it is.
-        if (thrown instanceof UnshrunkFailure failure) {
-            return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
-        }
-        DivergenceError error = findDivergence(result);
-        if (thrown == null || error == null) {
-            return result;
-        }
-        String name = context.containerClass().getName() + "."
-                + context.targetMethod().getName();
-        long seed = Long.parseLong(result.seed().orElseThrow());
-        AssertionError reported = minimiseAndReport(error, name, seed);
-        if (thrown != error) {
-            // The test has wrapped or replaced the divergence's error. Keep the test's error visible too.
-            reported.addSuppressed(thrown);
-        }
-        return result.mapToFailed(reported);
-    }
-
-    /** Returns the result of a passed property, or a failure if the property has left a requirement unmet. */
-    private static PropertyExecutionResult failIfTooLittleWasTested(
-            PropertyExecutionResult result, ChainStatistics statistics) {
-        // A gap is something that should have been tested, but was not. Any gap makes the coverage inconclusive.
-        TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.unmetRequirements()));
-        if (!coverage.isInconclusive()) {
-            return result;
-        }
-        List<String> message = new ArrayList<>(List.of(coverage.text()));
-        message.addAll(statistics.requirements().adviceOnUntestedCode());
-        return result.mapToFailed(String.join(System.lineSeparator(), message));
+        return result.status() == PropertyExecutionResult.Status.SUCCESSFUL
+                ? failIfTooLittleWasTested(result, statistics)
+                : improveFailure(result, context, statistics);
     }
 
     /**
@@ -111,130 +79,6 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return result;
     }
 
-    /** Finds the divergence that has failed a property, or returns null if it has failed for another reason. */
-    private static @Nullable DivergenceError findDivergence(PropertyExecutionResult result) {
-        Throwable thrown = result.throwable().orElse(null);
-        // Search the causes of the error. The set guards against a cycle of causes.
-        Set<Throwable> seen = new HashSet<>();
-        for (Throwable cause = thrown; cause != null && !seen.contains(cause); cause = cause.getCause()) {
-            if (cause instanceof DivergenceError error) {
-                return error;
-            }
-            seen.add(cause);
-        }
-        // An assertion library may have thrown its own error, which keeps only the text of the DivergenceError. But a
-        // chain remembers its divergence, and jqwik keeps the failing parameters as a "sample". So look for a chain in
-        // the shrunk sample, or in the original sample if jqwik has not shrunk it.
-        Optional<FalsifiedSample> sample =
-                result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
-        for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
-            if (parameter instanceof LockstepChain chain && chain.divergence() != null) {
-                return chain.divergence();
-            }
-        }
-        return null;
-    }
-
-    /**
-     * Minimises the failing steps, writes the counterexample, and returns the error to show. A counterexample is useful
-     * only if it fails when it is replayed. So the steps are replayed on a freshly loaded design, once before and once
-     * after they are minimised. Unless both replays fail as expected, no file is written.
-     *
-     * @param name the class and method of the property
-     */
-    private static AssertionError minimiseAndReport(DivergenceError error, String name, long seed) {
-        // The setup has the design, the preset (the size of the modelled machine) and the test's options.
-        ChainSetup setup = error.setup;
-        // The identity of a failure tells whether a later run fails in the same way.
-        FailureIdentity failure = FailureIdentity.of(error.divergence);
-        try {
-            if (!reproduces(setup, error.ops, failure)) {
-                return notReproduced(error);
-            }
-            // Minimising may take long, and the heartbeat prints its progress.
-            Heartbeat progress = Heartbeat.afterFailure("minimising the failure of " + name);
-            RandomSearch.FailingRun found = new RandomSearch.FailingRun(setup.preset(), error.ops, error.divergence);
-            // The minimiser may use the steps that the test allows. But the user's own actions may have taken other
-            // steps, so it may also use any step of the failing run.
-            Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
-            // Minimise the steps. The minimiser may also make the machine smaller, and cex.bounds() is the new size.
-            Counterexample cex = new RandomFailureShrinker(seed, progress)
-                    .shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
-            ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
-            if (!reproduces(minimised, cex.ops(), FailureIdentity.of(cex.divergence()))) {
-                return notReproduced(error);
-            }
-            return report(cex, error, seed);
-        } catch (ReferenceBug e) {
-            return reportReferenceBug(error, e, name, seed);
-        } catch (DesignException | RuntimeException e) {
-            // Still report the divergence, even though its file could not be made.
-            return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
-        }
-    }
-
-    /** Writes the counterexample's files, and returns an error that describes the failure and names them. */
-    private static AssertionError report(Counterexample cex, DivergenceError error, long seed) {
-        ChainSetup setup = error.setup;
-        List<String> message = new ArrayList<>(List.of(setup.design().name() + ": " + FailureSentence.of(cex)));
-        message.addAll(FailureReport.write(cex, setup.design(), setup.reports()));
-        List<String> details = new ArrayList<>(actions(error));
-        details.add("Found with @Property(seed = \"" + seed + "\").");
-        return DetailedFailure.error(message, details);
-    }
-
-    /**
-     * Lists the actions of jqwik's shrunk chain. The list is empty if the failing run was not a chain, but came from
-     * pagetwin's own random search.
-     */
-    private static List<String> actions(DivergenceError error) {
-        if (error.actions.isEmpty()) {
-            return List.of();
-        }
-        List<String> lines = new ArrayList<>();
-        lines.add("jqwik's chain, in " + error.setup.preset().name() + ":");
-        error.actions.forEach(action -> lines.add("  " + action));
-        lines.add("The steps above are its " + Phrases.count(error.ops.size(), "step") + ", shrunk further.");
-        return lines;
-    }
-
-    /**
-     * Whether the steps fail in the same way again. The user's classes are loaded anew, as {@code pagetwin replay} will
-     * load them, so that no static state of earlier chains is left.
-     */
-    private static boolean reproduces(ChainSetup setup, List<Op> ops, FailureIdentity failure) throws DesignException {
-        Design fresh = setup.design() instanceof UserDesign own
-                ? UserDesign.load(own.fullName(), own.classpath())
-                : setup.design();
-        Run replay = Run.of(setup.preset().bounds(), fresh, setup.compare(), ops);
-        return failure.matches(replay.divergence());
-    }
-
-    /**
-     * Reports a failure that pagetwin's own reference implementation has too, so that the user's design is not to
-     * blame. The steps are minimised again, this time on the reference.
-     */
-    private static AssertionError reportReferenceBug(DivergenceError error, ReferenceBug bug, String name, long seed) {
-        ChainSetup setup = error.setup;
-        ChainSetup referenceSetup = new ChainSetup(
-                Designs.reference(),
-                setup.preset().withBounds(bug.bounds()),
-                Compare.STATE,
-                setup.allowed(),
-                setup.reports());
-        DivergenceError referenceError =
-                new DivergenceError(referenceSetup, bug.run().ops(), bug.run().failure(), error.actions);
-        AssertionError report = minimiseAndReport(referenceError, name, seed);
-        return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
-    }
-
-    private static AssertionError notReproduced(DivergenceError error) {
-        return new AssertionError(
-                error.getMessage() + "; no counterexample was written, since the same steps do not fail so again."
-                        + " Does the design have static state?",
-                error);
-    }
-
     @Override
     public PropagationMode propagateTo() {
         return PropagationMode.ALL_DESCENDANTS;
@@ -247,5 +91,191 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     @Override
     public int aroundPropertyProximity() {
         return 100;
+    }
+
+    /** Returns the result of a passed property, or a failure if the property has left a requirement unmet. */
+    private static PropertyExecutionResult failIfTooLittleWasTested(
+            PropertyExecutionResult result, ChainStatistics statistics) {
+        Gaps untested = new Gaps("coverage", statistics.unmetRequirements());
+        TestResult verdict = ModelVerdicts.judge(untested);
+        if (!verdict.isInconclusive()) {
+            return result;
+        }
+        List<String> message = new ArrayList<>(List.of(verdict.text()));
+        message.addAll(statistics.requirements().adviceOnUntestedCode());
+        return result.mapToFailed(String.join(System.lineSeparator(), message));
+    }
+
+    /** Replaces the error of a divergence by a report with a counterexample. Other errors stay as they are. */
+    private static PropertyExecutionResult improveFailure(
+            PropertyExecutionResult result, PropertyLifecycleContext context, ChainStatistics statistics) {
+        Throwable thrown = result.throwable().orElse(null);
+        if (thrown == null) {
+            return result;
+        }
+        // pagetwin has already tried to shorten this failure, without success. Report it as it is.
+        if (thrown instanceof UnshrunkFailure failure) {
+            return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
+        }
+        DivergenceError error = divergenceAmongCauses(thrown)
+                .or(() -> divergenceOfFailedChain(result))
+                .orElse(null);
+        if (error == null) {
+            return result;
+        }
+        String propertyName = context.containerClass().getName() + "."
+                + context.targetMethod().getName();
+        long seed = Long.parseLong(result.seed().orElseThrow());
+        AssertionError reported = new Reporter(error, propertyName, seed).minimiseAndReport();
+        if (thrown != error) {
+            // The test has wrapped or replaced the divergence's error. Keep the test's error visible too.
+            reported.addSuppressed(thrown);
+        }
+        return result.mapToFailed(reported);
+    }
+
+    private static Optional<DivergenceError> divergenceAmongCauses(Throwable thrown) {
+        // The set guards against a cycle of causes.
+        Set<Throwable> seen = new HashSet<>();
+        for (Throwable cause = thrown; cause != null && !seen.contains(cause); cause = cause.getCause()) {
+            if (cause instanceof DivergenceError error) {
+                return Optional.of(error);
+            }
+            seen.add(cause);
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Asks the chain itself for its divergence. This is needed if an assertion library has thrown its own error, which
+     * keeps only the text of the {@link DivergenceError}.
+     */
+    private static Optional<DivergenceError> divergenceOfFailedChain(PropertyExecutionResult result) {
+        // jqwik calls the parameters of a failed try a sample. There is no shrunk sample if jqwik has not shrunk them.
+        Optional<FalsifiedSample> sample =
+                result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
+        for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
+            if (parameter instanceof LockstepChain chain && chain.divergence() != null) {
+                return Optional.ofNullable(chain.divergence());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Turns one divergence into a counterexample file, and into the error that the user sees. */
+    private static final class Reporter {
+        private final DivergenceError error;
+
+        /** The design, the test's options, and the preset, which is the size of the modelled machine. */
+        private final ChainSetup setup;
+
+        private final String propertyName;
+        private final long seed;
+
+        Reporter(DivergenceError error, String propertyName, long seed) {
+            this.error = error;
+            this.setup = error.setup;
+            this.propertyName = propertyName;
+            this.seed = seed;
+        }
+
+        /**
+         * Minimises the failing steps, writes the counterexample, and returns the error to show. A counterexample is
+         * useful only if it fails when it is replayed. So no file is written unless the steps fail again, both before
+         * and after they are minimised.
+         */
+        AssertionError minimiseAndReport() {
+            FailureIdentity failure = FailureIdentity.of(error.divergence);
+            try {
+                if (!failsAgain(setup, error.ops, failure)) {
+                    return reportNotReproduced();
+                }
+                Counterexample cex = minimise();
+                // Minimising may also have made the machine smaller.
+                ChainSetup smallerSetup = setup.withPreset(setup.preset().withBounds(cex.bounds()));
+                if (!failsAgain(smallerSetup, cex.ops(), FailureIdentity.of(cex.divergence()))) {
+                    return reportNotReproduced();
+                }
+                return writeAndReport(cex);
+            } catch (ReferenceBug e) {
+                return reportReferenceBug(e);
+            } catch (DesignException | RuntimeException e) {
+                // Still report the divergence, even though its file could not be made.
+                return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
+            }
+        }
+
+        /**
+         * Whether the steps fail in the same way again. The user's classes are loaded anew, as {@code pagetwin replay}
+         * will load them, so that no static state of earlier chains is left.
+         */
+        private static boolean failsAgain(ChainSetup setup, List<Op> ops, FailureIdentity failure)
+                throws DesignException {
+            Design fresh = setup.design() instanceof UserDesign own
+                    ? UserDesign.load(own.fullName(), own.classpath())
+                    : setup.design();
+            Run replay = Run.of(setup.preset().bounds(), fresh, setup.compare(), ops);
+            return failure.matches(replay.divergence());
+        }
+
+        private Counterexample minimise() {
+            Heartbeat progress = Heartbeat.afterFailure("minimising the failure of " + propertyName);
+            RandomSearch.FailingRun found = new RandomSearch.FailingRun(setup.preset(), error.ops, error.divergence);
+            // The shrinker may use the steps that the test allows. But the user's own actions may have taken other
+            // steps, so it may also use any step of the failing run.
+            Predicate<Op> isInFailingRun = Set.copyOf(error.ops)::contains;
+            Predicate<Op> allowed = setup.allowed().or(isInFailingRun);
+            return new RandomFailureShrinker(seed, progress)
+                    .shrinkJqwikFailure(setup.design(), setup.compare(), found, allowed);
+        }
+
+        /** Writes the counterexample's files, and returns an error that describes the failure and names them. */
+        private AssertionError writeAndReport(Counterexample cex) {
+            List<String> message = new ArrayList<>(List.of(setup.design().name() + ": " + FailureSentence.of(cex)));
+            message.addAll(FailureReport.write(cex, setup.design(), setup.reports()));
+            List<String> details = new ArrayList<>(describeChain());
+            details.add("Found with @Property(seed = \"" + seed + "\").");
+            return DetailedFailure.error(message, details);
+        }
+
+        /**
+         * Lists the actions of jqwik's shrunk chain. The list is empty if the failing run was not a chain, but came
+         * from pagetwin's own random search.
+         */
+        private List<String> describeChain() {
+            if (error.actions.isEmpty()) {
+                return List.of();
+            }
+            List<String> lines = new ArrayList<>();
+            lines.add("jqwik's chain, in " + setup.preset().name() + ":");
+            error.actions.forEach(action -> lines.add("  " + action));
+            lines.add("The steps above are its " + Phrases.count(error.ops.size(), "step") + ", shrunk further.");
+            return lines;
+        }
+
+        /**
+         * Reports a failure that pagetwin's own reference implementation has too, so that the user's design is not to
+         * blame. The steps are minimised again, this time on the reference.
+         */
+        private AssertionError reportReferenceBug(ReferenceBug bug) {
+            ChainSetup referenceSetup = new ChainSetup(
+                    Designs.reference(),
+                    setup.preset().withBounds(bug.bounds()),
+                    Compare.STATE,
+                    setup.allowed(),
+                    setup.reports());
+            DivergenceError referenceError = new DivergenceError(
+                    referenceSetup, bug.run().ops(), bug.run().failure(), error.actions);
+            AssertionError report = new Reporter(referenceError, propertyName, seed).minimiseAndReport();
+            return new AssertionError(
+                    bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
+        }
+
+        private AssertionError reportNotReproduced() {
+            return new AssertionError(
+                    error.getMessage() + "; no counterexample was written, since the same steps do not fail so again."
+                            + " Does the design have static state?",
+                    error);
+        }
     }
 }

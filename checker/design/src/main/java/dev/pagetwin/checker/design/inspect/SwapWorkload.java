@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.spec.op.compound.LockRace;
 import java.lang.reflect.Field;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +42,9 @@ final class SwapWorkload {
      * @param allReleased the counts after all pages are unmapped
      */
     record Round(int savedPages, ObjectCensus allInSwap, ObjectCensus lastPageResident, ObjectCensus allReleased) {}
+
+    /** The address of a page, and the slot to which it is swapped out. */
+    private record Page(int va, int slot) {}
 
     private final ArchHooks design;
     private final WorkloadVariant variant;
@@ -96,70 +98,83 @@ final class SwapWorkload {
     Round round(int firstVa, int firstSlot, int pages) {
         int saved = swapOutAll(firstVa, firstSlot, pages);
         ObjectCensus allInSwap = census();
-        // The callback below adds at most one census. A list is used because a lambda cannot assign a local.
-        List<ObjectCensus> resident = new ArrayList<>();
-        Runnable beforeLastMunmap = () -> {
-            if (variant.path().swapsIn()) {
-                resident.add(census());
+
+        ObjectCensus lastPageResident = null;
+        kernel.beginRelease();
+        for (int i = 0; i < pages; i++) {
+            Page page = pageAt(firstVa + i, firstSlot + i);
+            int currentVa = followReleasePath(page);
+            if (i == pages - 1 && variant.path().swapsIn()) {
+                lastPageResident = census();
             }
-        };
-        releaseAll(firstVa, firstSlot, pages, beforeLastMunmap);
+            unmap(page, currentVa);
+        }
+        kernel.finishRelease();
+
         ObjectCensus allReleased = census();
-        ObjectCensus lastPageResident = resident.isEmpty() ? allReleased : resident.get(0);
-        return new Round(saved, allInSwap, lastPageResident, allReleased);
+        return new Round(saved, allInSwap, lastPageResident == null ? allReleased : lastPageResident, allReleased);
     }
 
     /** A {@link #round} that counts no objects. */
     void uncountedRound(int firstVa, int firstSlot, int pages) {
         swapOutAll(firstVa, firstSlot, pages);
-        releaseAll(firstVa, firstSlot, pages, /* beforeLastMunmap= */ () -> {});
+        kernel.beginRelease();
+        for (int i = 0; i < pages; i++) {
+            Page page = pageAt(firstVa + i, firstSlot + i);
+            int currentVa = followReleasePath(page);
+            unmap(page, currentVa);
+        }
+        kernel.finishRelease();
     }
 
     /** The first half of a round: swaps the pages out, and returns how many have reached swap. */
     int swapOutAll(int firstVa, int firstSlot, int pages) {
         int saved = 0;
         for (int i = 0; i < pages; i++) {
-            // The stride is 1, or 2 to leave a gap after each page.
-            int va = (firstVa + i) * variant.stride();
-            int slot = (firstSlot + i) * variant.stride();
-            // Returns the number of pages that have reached swap, since locks.runGuarded needs a long result.
-            LongSupplier swapOut = () -> kernel.swapOut(va, slot) ? 1 : 0;
-            // In a variant with a failing trylock, runGuarded tracks the design's locks. But no trylock fails yet: the
-            // design might then refuse to save the page, and a page that never reaches swap tests nothing.
-            saved += (int) (variant.hasFailingTrylock() ? locks.runGuarded(swapOut) : swapOut.getAsLong());
+            if (swapOut(pageAt(firstVa + i, firstSlot + i))) {
+                saved++;
+            }
         }
         return saved;
     }
 
-    /** The second half of a round: takes each page along the release path, and unmaps it. */
-    private void releaseAll(int firstVa, int firstSlot, int pages, Runnable beforeLastMunmap) {
-        kernel.beginRelease();
-        for (int i = 0; i < pages; i++) {
-            kernel.restartHangDetector();
-            int originalVa = (firstVa + i) * variant.stride();
-            int slot = (firstSlot + i) * variant.stride();
-            // The release path may be mremap, which moves the page to another address.
-            int newVa = (int) runReleaseAction(originalVa, () -> kernel.followReleasePath(originalVa, slot));
-            if (i == pages - 1) {
-                beforeLastMunmap.run();
-            }
-            runReleaseAction(originalVa, () -> kernel.unmap(newVa));
-        }
-        kernel.finishRelease();
+    /** Scales an address and a slot by the variant's stride, which is 1, or 2 to leave a gap after each page. */
+    private Page pageAt(int va, int slot) {
+        return new Page(va * variant.stride(), slot * variant.stride());
     }
 
     /**
-     * Runs a part of a page's release, and returns its result. The variant may ask that one of the design's trylock
-     * calls fails, as if another CPU held the lock. That happens only for the pages at even addresses. The other pages
-     * are released undisturbed.
+     * Swaps a page out, and returns whether it has reached swap. No trylock is made to fail here: the design might then
+     * refuse to save the page, and a page that never reaches swap tests nothing.
      */
-    private long runReleaseAction(int va, LongSupplier action) {
-        if (!variant.hasFailingTrylock()) {
-            return action.getAsLong();
+    private boolean swapOut(Page page) {
+        return runTrackingLocks(() -> kernel.swapOut(page.va(), page.slot()) ? 1 : 0) == 1;
+    }
+
+    /** Takes a page along the release path, and returns its address afterwards, which mremap changes. */
+    private int followReleasePath(Page page) {
+        kernel.restartHangDetector();
+        return (int) runWithFailingTrylock(page, () -> kernel.followReleasePath(page.va(), page.slot()));
+    }
+
+    private void unmap(Page page, int currentVa) {
+        runWithFailingTrylock(page, () -> kernel.unmap(currentVa));
+    }
+
+    /**
+     * Runs a part of a page's release. If the variant asks for it, one of the design's trylock calls fails meanwhile,
+     * as if another CPU held the lock. That happens only to the pages at even addresses.
+     */
+    private long runWithFailingTrylock(Page page, LongSupplier action) {
+        if (variant.hasFailingTrylock() && page.va() % 2 == 0) {
+            LockRace race = new LockRace(variant.failingTrylock());
+            return runTrackingLocks(() -> BusyLock.runStepWithRace(race, StepListener.NONE, action));
         }
-        LockRace race = new LockRace(variant.failingTrylock());
-        LongSupplier withFailingTrylock = () -> BusyLock.runStepWithRace(race, StepListener.NONE, action);
-        boolean isEvenAddress = va % 2 == 0;
-        return locks.runGuarded(isEvenAddress ? withFailingTrylock : action);
+        return runTrackingLocks(action);
+    }
+
+    /** Runs kernel code, and returns its result. Only a variant with a failing trylock needs the locks tracked. */
+    private long runTrackingLocks(LongSupplier action) {
+        return variant.hasFailingTrylock() ? locks.runGuarded(action) : action.getAsLong();
     }
 }

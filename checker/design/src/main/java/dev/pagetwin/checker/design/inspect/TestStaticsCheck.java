@@ -2,22 +2,13 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
-import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.design.inspect.graph.TableEntry;
 import dev.pagetwin.checker.design.lines.StaticReads;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
-import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -26,52 +17,44 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * reloaded class the field has its default value again. The test would thus silently check the wrong configuration.
  * Thread-safe.
  *
- * <p>Each static field exists in three copies, in three class loaders:
- *
- * <ul>
- *   <li>the test's copy, which is being checked;
- *   <li>a fresh copy, which has the value that the class's initialiser gives it;
- *   <li>the inspected copy, in which pagetwin has run the design on some workloads. It differs from the fresh copy if
- *       the design fills the field itself, as with a table that is built on first use.
- * </ul>
- *
- * <p>The test's copy counts as unset if it equals the fresh or the inspected copy. Objects from different class loaders
- * are never {@code equals}, so the copies are compared by a hash of their contents ({@link PortableHash}).
+ * <p>To tell whether the test has set a field, this class compares the field that the test sees with a
+ * {@link StaticFieldDefault}. It learns that default from the same field in two other class loaders: in one nothing has
+ * run, and in the other the design has run. The second is needed because a design may fill a field itself, as with a
+ * table that is built on first use.
  */
 public final class TestStaticsCheck {
     /** Checks nothing. For a design that does not come from a JUnit test. */
     public static final TestStaticsCheck NONE = new TestStaticsCheck(Map.of());
 
-    /** For the test's copy of each field, a predicate that accepts the values that count as unset. */
-    private final Map<Field, Predicate<@Nullable Object>> isUnsetByField;
+    /** The fields that the test sees, each with its default. */
+    private final Map<Field, StaticFieldDefault> defaults;
 
-    private TestStaticsCheck(Map<Field, Predicate<@Nullable Object>> isUnsetByField) {
-        this.isUnsetByField = isUnsetByField;
+    private TestStaticsCheck(Map<Field, StaticFieldDefault> defaults) {
+        this.defaults = defaults;
     }
 
     /**
      * Learns the defaults of the fields that a design may read.
      *
      * @param code the result of searching the design's bytecode for reads of static fields
-     * @param test the loader of the classes that the test sees
-     * @param fresh a new class loader for the design, in which nothing has run
-     * @param inspected the classes that hold the inspected copies, in which the design has run
+     * @param testLoader the loader of the classes that the test sees
+     * @param freshLoader a new class loader for the design, in which nothing has run
+     * @param usedClasses the classes that the design has loaded when pagetwin ran it, in a third class loader
      * @throws BadInput if a field holds a lambda that a test could replace unnoticed
      */
     public static TestStaticsCheck learnDefaults(
-            StaticReads code, ClassLoader test, ClassLoader fresh, Collection<Class<?>> inspected) {
-        // The fresh copy of each field, mapped to true if the design reads the field only through computeIfAbsent.
-        Map<Field, Boolean> isCacheByField = SettableStatics.find(code, fresh, inspected);
-        Map<Field, Predicate<@Nullable Object>> isUnsetByField = new LinkedHashMap<>();
-        isCacheByField.forEach((freshCopy, isCache) -> {
-            refuseReplaceableLambda(freshCopy);
-            Field inspectedCopy = findInspectedCopy(freshCopy, inspected);
-            boolean designHasLoadedClass = !inspectedCopy.equals(freshCopy);
-            boolean isUsedCache = isCache && designHasLoadedClass;
-            Field testCopy = copyIn(test, freshCopy);
-            isUnsetByField.put(testCopy, acceptUnsetValues(read(freshCopy), read(inspectedCopy), isUsedCache));
+            StaticReads code, ClassLoader testLoader, ClassLoader freshLoader, Collection<Class<?>> usedClasses) {
+        Map<Field, StaticFieldDefault> defaults = new LinkedHashMap<>();
+        SettableStatics.find(code, freshLoader, usedClasses).forEach((freshField, isCache) -> {
+            refuseReplaceableLambda(freshField);
+            Field usedField = sameFieldAmong(usedClasses, freshField);
+            Field testField = sameFieldIn(testLoader, freshField);
+            Object initial = read(freshField);
+            Object afterUse = read(usedField == null ? freshField : usedField);
+            boolean isUsedAsCache = isCache && usedField != null && !usedField.equals(freshField);
+            defaults.put(testField, StaticFieldDefault.of(initial, afterUse, isUsedAsCache));
         });
-        return new TestStaticsCheck(isUnsetByField);
+        return new TestStaticsCheck(defaults);
     }
 
     /**
@@ -80,67 +63,25 @@ public final class TestStaticsCheck {
      * @throws BadInput if the test has set a field
      */
     public void requireUnset() {
-        isUnsetByField.forEach((field, isUnset) -> {
-            if (!isUnset.test(read(field))) {
+        defaults.forEach((field, defaultValue) -> {
+            if (!defaultValue.matches(read(field))) {
                 throw refusal(field, "the test has set this static field");
             }
         });
     }
 
-    /** The inspected copy of a field. If the design has never loaded the field's class, returns the fresh copy. */
-    private static Field findInspectedCopy(Field freshCopy, Collection<Class<?>> inspected) {
-        for (Class<?> type : inspected) {
-            if (type.getName().equals(freshCopy.getDeclaringClass().getName())) {
-                return copyIn(type.getClassLoader(), freshCopy);
+    /** Returns the same field in one of the classes, or null if its class is not among them. */
+    private static @Nullable Field sameFieldAmong(Collection<Class<?>> classes, Field field) {
+        for (Class<?> type : classes) {
+            if (type.getName().equals(field.getDeclaringClass().getName())) {
+                return sameFieldIn(type.getClassLoader(), field);
             }
         }
-        return freshCopy;
+        return null;
     }
 
-    /**
-     * Returns a predicate that accepts the values of a field that count as unset.
-     *
-     * @param isUsedCache whether the design has used the field, and only through {@code computeIfAbsent}
-     */
-    private static Predicate<@Nullable Object> acceptUnsetValues(
-            @Nullable Object freshValue, @Nullable Object inspectedValue, boolean isUsedCache) {
-        // A cache starts empty, and the test may have filled its copy simply by running the design. The test's cache
-        // and the inspected cache may thus have different keys, so compare them entry by entry.
-        if (isUsedCache && freshValue instanceof Map<?, ?> map && map.isEmpty() && inspectedValue != null) {
-            Map<Long, Long> inspectedCache = entryHashes(inspectedValue);
-            return value -> value != null && agreesOnCommonKeys(entryHashes(value), inspectedCache);
-        }
-        List<Long> defaults = List.of(PortableHash.of(freshValue), PortableHash.of(inspectedValue));
-        return value -> defaults.contains(PortableHash.of(value));
-    }
-
-    /**
-     * Whether the two caches have equal values for the keys that are in both.
-     *
-     * <p>A key that only the test's cache has is safe to ignore. If the reloaded design never looks that key up, its
-     * value does not matter. If it does, it adds an entry to a static map, and {@link StaticStateCheck} refuses any
-     * design that changes a static field.
-     */
-    private static boolean agreesOnCommonKeys(Map<Long, Long> testCache, Map<Long, Long> inspectedCache) {
-        for (Map.Entry<Long, Long> entry : testCache.entrySet()) {
-            Long inspectedValue = inspectedCache.get(entry.getKey());
-            if (inspectedValue != null && !inspectedValue.equals(entry.getValue())) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /** The hash of each value of a map, by the hash of its key. */
-    private static Map<Long, Long> entryHashes(Object map) {
-        Map<Long, Long> entries = new HashMap<>();
-        TableEntry.entriesOf(map)
-                .forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
-        return entries;
-    }
-
-    /** Returns the copy of a field in another class loader. */
-    private static Field copyIn(@Nullable ClassLoader loader, Field field) {
+    /** Returns the same field in another class loader. */
+    private static Field sameFieldIn(@Nullable ClassLoader loader, Field field) {
         try {
             Field copy = Class.forName(field.getDeclaringClass().getName(), /* initialize= */ true, loader)
                     .getDeclaredField(field.getName());
@@ -151,59 +92,12 @@ public final class TestStaticsCheck {
         }
     }
 
-    /**
-     * Refuses a static field of the user's code if it leads to a lambda that a test could replace. {@link PortableHash}
-     * gives the same hash to all lambdas that are written in one class, so no comparison would show the replacement.
-     */
     private static void refuseReplaceableLambda(Field field) {
-        // The class of a lambda is a hidden class.
-        boolean hasLambda = replaceableValues(field).stream()
-                .anyMatch(value -> value != null && value.getClass().isHidden());
-        if (ReflectedClasses.isUserClass(field.getDeclaringClass()) && hasLambda) {
+        if (ReplaceableLambdas.existIn(field) && ReflectedClasses.isUserClass(field.getDeclaringClass())) {
             throw refusal(
                     field,
                     "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
         }
-    }
-
-    /**
-     * The values that a static field leads to, and that a test could replace: the field's own value unless the field is
-     * final, the contents of mutable containers, and the values of non-final fields in the user's objects.
-     */
-    private static List<@Nullable Object> replaceableValues(Field field) {
-        List<@Nullable Object> replaceable = new ArrayList<>();
-        if (!isFinal(field)) {
-            replaceable.add(read(field));
-        }
-        ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
-            if (isMutableContainer(object)) {
-                DirectReferences.forEach(object, (label, child) -> {
-                    // The comparator of a sorted collection cannot be replaced.
-                    if (!label.equals("comparator")) {
-                        replaceable.add(child);
-                    }
-                });
-            } else if (ReflectedClasses.isUserClass(object.getClass())) {
-                ReflectedClasses.fields(object.getClass()).stream()
-                        .filter(part -> !isFinal(part))
-                        .forEach(part -> replaceable.add(ReflectedClasses.read(part, object)));
-            }
-        });
-        return replaceable;
-    }
-
-    private static boolean isMutableContainer(Object object) {
-        boolean isContainer = object instanceof Map
-                || object instanceof Collection
-                || object instanceof Object[]
-                || object instanceof AtomicReference
-                || object instanceof ThreadLocal;
-        // List.of() and the immutable collections of libraries are recognised by the name of their class.
-        return isContainer && !object.getClass().getName().contains("Immutable");
-    }
-
-    private static boolean isFinal(Field field) {
-        return Modifier.isFinal(field.getModifiers());
     }
 
     private static @Nullable Object read(Field field) {

@@ -56,19 +56,17 @@ final class WorkloadKernel {
     WorkloadKernel(ArchHooks design, WorkloadVariant variant, int pages, long seed) {
         this.variant = variant;
         this.random = new SplittableRandom(seed);
-        // The size of the machine. mms counts processes, vas their virtual pages, and offsets the pages of the shmem
-        // file. The stride is the distance between two pages in use. Order 0 means no large folios, and cont 1 means no
-        // contiguous-PTE blocks.
+        // The size of the machine. The stride is the distance between two pages in use.
         Geometry geometry = new Geometry(
-                /* mms= */ 2,
+                /* mms= */ 2, // processes
                 /* vas= */ 3 * pages * variant.stride() + 1, // the last address is the target of mremap
                 /* frames= */ 2,
                 /* slots= */ 2 * pages * variant.stride(),
                 variant.granules(),
-                /* offsets= */ variant.shmem() ? 3 * pages : 0,
-                /* order= */ 0,
+                /* offsets= */ variant.shmem() ? 3 * pages : 0, // the pages of the shmem file
+                /* order= */ 0, // no large folios
                 /* devices= */ 1,
-                /* cont= */ 1,
+                /* cont= */ 1, // no contiguous-PTE blocks
                 /* regions= */ List.of());
         HangDetector.resetBudget(geometry);
         // Without a slot cache, a slot is freed at once. A synchronous device lets faults bypass the swap cache.

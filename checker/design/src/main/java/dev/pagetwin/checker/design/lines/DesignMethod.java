@@ -78,7 +78,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return (code.access & Opcodes.ACC_STATIC) == 0 && !code.name.equals("<init>");
     }
 
-    /** Whether this method is a constructor, and the constructor that it calls belongs to its superclass. */
+    /** Whether a constructor that this method calls is {@code super(...)}, judging by the constructor's class. */
     boolean isSuperConstructor(Callee constructor) {
         return code.name.equals("<init>") && constructor.owner().equals(owner.superName);
     }

@@ -46,12 +46,6 @@ final class TestableMethods {
     /** The internal name of the design's class, such as {@code example/BySlot}. */
     private final String design;
 
-    /** The methods that a test need not run. */
-    private final Set<DesignMethod> exempt = new HashSet<>();
-
-    /** The methods that a test is expected to run. {@link #find} adds everything that they call. */
-    private final Set<DesignMethod> entryPoints = new HashSet<>();
-
     private TestableMethods(String design, ReachableCode code) {
         this.design = design;
         this.code = code;
@@ -63,59 +57,56 @@ final class TestableMethods {
      * @param design the internal name of the design's class
      */
     static Set<DesignMethod> find(String design, ReachableCode code) {
-        TestableMethods methods = new TestableMethods(design, code);
-        methods.classifyInstanceMethods();
-        methods.exemptAlternativeConstructors();
-        methods.exemptInitialisersAndAssertionMessages();
-        methods.requireRemainingMethods();
-        return methods.withCallees(methods.entryPoints);
+        return new TestableMethods(design, code).find();
     }
 
-    /** Exempts the overridden methods and the {@link #EXEMPT_HOOKS}. Makes the design's other hooks entry points. */
-    private void classifyInstanceMethods() {
-        List<DesignMethod> instanceMethods = code.declaredAndInheritedMethods(design)
-                .filter(DesignMethod::isCallableOnInstance)
-                .toList();
-        for (DesignMethod method : instanceMethods) {
-            boolean isOverridden = code.resolve(design, method.signature()).noneMatch(method::equals);
-            if (EXEMPT_HOOKS.contains(method.signature()) || isOverridden) {
+    private Set<DesignMethod> find() {
+        Set<DesignMethod> expected = new HashSet<>();
+        Set<DesignMethod> exempt = new HashSet<>();
+
+        for (DesignMethod method : instanceMethodsOfDesign()) {
+            if (isOverridden(method) || EXEMPT_HOOKS.contains(method.signature())) {
                 exempt.add(method);
             } else if (HOOKS.contains(method.signature())) {
-                entryPoints.add(method);
+                expected.add(method);
             }
         }
-    }
-
-    private void exemptAlternativeConstructors() {
-        List<DesignMethod> constructors = code.publicConstructors(design);
-        if (constructors.size() > 1) {
-            exempt.addAll(constructors);
-            constructors.forEach(constructor -> entryPoints.addAll(lambdasIn(constructor)));
+        for (DesignMethod initialiser : exemptInitialisers()) {
+            exempt.add(initialiser);
+            // A lambda that the initialiser creates runs later, during the test.
+            expected.addAll(lambdasIn(initialiser));
         }
-    }
-
-    private void exemptInitialisersAndAssertionMessages() {
         for (DesignMethod method : code.methods()) {
-            if (method.signature().equals(DesignMethod.STATIC_INITIALISER)) {
-                exempt.add(method);
-                entryPoints.addAll(lambdasIn(method));
-            }
             exempt.addAll(calledOnlyByFailedAssertions(method));
         }
+
+        // Expect every method that exempt code does not call, even if nothing seems to call it. It may be a callback.
+        // Or it may be meant as a hook but have the wrong signature, and then the user should learn that it never ran.
+        Set<DesignMethod> remaining = new HashSet<>(code.methods());
+        remaining.removeAll(withCallees(exempt));
+        expected.addAll(remaining);
+
+        return withCallees(expected);
     }
 
-    /**
-     * Makes an entry point of each method that exempt code does not reach. This includes methods that nothing seems to
-     * call. Such a method may be a callback. Or it may be meant as a hook but have the wrong signature, and then the
-     * user should learn that it never ran.
-     */
-    private void requireRemainingMethods() {
-        Set<DesignMethod> exemptAndTheirCallees = withCallees(exempt);
-        for (DesignMethod method : code.methods()) {
-            if (!exemptAndTheirCallees.contains(method)) {
-                entryPoints.add(method);
-            }
-        }
+    private List<DesignMethod> instanceMethodsOfDesign() {
+        return code.declaredAndInheritedMethods(design)
+                .filter(DesignMethod::isCallableOnInstance)
+                .toList();
+    }
+
+    /** Whether a call on the design runs another method with the same signature. */
+    private boolean isOverridden(DesignMethod method) {
+        return code.resolve(design, method.signature()).noneMatch(method::equals);
+    }
+
+    /** All static initialisers, and the design's constructors if it has several. */
+    private List<DesignMethod> exemptInitialisers() {
+        List<DesignMethod> constructors = code.publicConstructors(design);
+        Stream<DesignMethod> alternativeConstructors = constructors.size() > 1 ? constructors.stream() : Stream.empty();
+        Stream<DesignMethod> staticInitialisers =
+                code.methods().stream().filter(method -> method.signature().equals(DesignMethod.STATIC_INITIALISER));
+        return Stream.concat(alternativeConstructors, staticInitialisers).toList();
     }
 
     /** The methods that a method calls only to build the message of a failed assertion. */
@@ -127,10 +118,7 @@ final class TestableMethods {
                 .toList();
     }
 
-    /**
-     * The lambdas that a method creates. The lambdas of an exempt constructor or static initialiser are not exempt
-     * themselves, since they run later, during the test.
-     */
+    /** The lambdas that a method creates, and the targets of its method references. */
     private List<DesignMethod> lambdasIn(DesignMethod method) {
         return method.allCallees().stream()
                 .filter(DesignMethod.Callee::deferred)

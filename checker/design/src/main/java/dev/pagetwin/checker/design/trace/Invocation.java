@@ -4,12 +4,15 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Set;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A call that a proxy has intercepted. */
 @SuppressWarnings("nullness") // Reflection passes null arguments and results on as they come.
 record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
+    private static final Set<String> CONSTANT_GETTERS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
+
     /** The result or the exception of a call. */
     record Completion(@Nullable Object result, @Nullable Throwable thrown) {
         boolean threw() {
@@ -34,6 +37,11 @@ record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
 
     String name() {
         return method.getName();
+    }
+
+    /** Whether the method only returns a constant, so that its calls are not worth recording. */
+    boolean isConstantGetter() {
+        return CONSTANT_GETTERS.contains(name());
     }
 
     /** Makes the call on the real object. */

@@ -14,6 +14,7 @@ import java.lang.invoke.SerializedLambda;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -22,59 +23,55 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The Kryo serializer for objects that cannot be copied, but have no state and so need no copy: loggers, and lambdas
- * or JDK comparators that capture only constants. This class calls all of them functions. It is used when an exhaustive
- * search saves and loads the state of a design.
+ * The Kryo serializer for lambdas, loggers and the JDK's comparators, which this class calls <em>functions</em>. It is
+ * used when an exhaustive search saves and loads the state of a design (the implementation under test).
  *
- * <p>A save derives a name from the function's class and captured values, writes that name, and puts the function into
- * a table under it. A load takes the function from the table, so it works only in the same process. This is needed only
- * for lambdas that a design creates after boot, since {@link FieldCopier} handles the earlier ones.
+ * <p>A function cannot be copied. But if it has no state, it needs no copy. So a save puts the function itself into a
+ * table, and writes only its key. A load looks the key up, and therefore works only in the same process.
+ *
+ * <p>Interchangeable functions must get the same key, so that equal states give equal bytes. The key is derived from
+ * the function's class and from what it captures. For example, all instances of {@code slot -> slot + offset} with an
+ * {@code offset} of 4 have one key. A lambda that captures a list has state, and is refused.
  */
 final class StatelessFunctionSerializer extends Serializer<Object> {
-    /** The table from names to objects, with a separate table for each design class. */
-    private static final ClassValue<Map<String, Object>> BY_DESIGN = new ClassValue<>() {
+    /** A separate table of functions for each design class. */
+    private static final ClassValue<Map<String, Object>> TABLES = new ClassValue<>() {
         @Override
         protected Map<String, Object> computeValue(Class<?> design) {
             return new ConcurrentHashMap<>();
         }
     };
 
-    private final Map<String, Object> byName;
+    private final Map<String, Object> functionsByKey;
 
     StatelessFunctionSerializer(Class<?> design) {
-        this.byName = BY_DESIGN.get(design);
+        this.functionsByKey = TABLES.get(design);
     }
 
     static boolean covers(Class<?> type) {
-        boolean isLambda = type.isHidden();
-        return isLambda || Loggers.isLogger(type) || isJdkComparator(type);
+        return isLambda(type) || Loggers.isLogger(type) || isJdkComparator(type);
+    }
+
+    private static boolean isLambda(Class<?> type) {
+        return type.isHidden();
     }
 
     private static boolean isJdkComparator(Class<?> type) {
         return ReflectedClasses.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
     }
 
-    /** Whether the class is from outside the JDK, and is a lambda or an ordinary class without any fields. */
-    private static boolean isLambdaOrFieldless(Class<?> type) {
-        if (ReflectedClasses.isJdk(type)) {
-            return false;
-        }
-        boolean isLambda = type.isHidden();
-        return isLambda || (ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type));
-    }
-
     /** @throws KryoException if the function has state */
     @Override
     public void write(Kryo kryo, Output out, Object function) {
-        String name = contentName(function);
-        byName.putIfAbsent(name, function);
-        out.writeString(name);
+        String key = keyOf(function);
+        functionsByKey.putIfAbsent(key, function);
+        out.writeString(key);
     }
 
     /** @throws KryoException if another process has saved the function */
     @Override
     public Object read(Kryo kryo, Input in, Class<?> type) {
-        Object function = byName.get(in.readString());
+        Object function = functionsByKey.get(in.readString());
         if (function == null) {
             throw new KryoException("a lambda or logger that another worker has made");
         }
@@ -82,43 +79,68 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
     }
 
     /**
-     * Derives a name that is equal for interchangeable objects. Recurses into what a function has captured.
+     * The key of a function, or of a value that a function has captured.
      *
      * @throws KryoException if the object has state
      */
-    private static String contentName(@Nullable Object object) {
+    private static String keyOf(@Nullable Object object) {
         if (object == null) {
             return "null";
         }
-        Class<?> type = object.getClass();
-        if (object instanceof String
+        String className = object.getClass().getName();
+        if (isPlainValue(object)) {
+            return className + " " + object;
+        }
+        // The UUID only serves as a short hash.
+        String description = className + describeContents(object);
+        return UUID.nameUUIDFromBytes(description.getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    private static boolean isPlainValue(Object object) {
+        return object instanceof String
                 || object instanceof Enum
                 || object instanceof Class
-                || Util.isWrapperClass(type)) {
-            return type.getName() + " " + object;
-        }
-        List<String> parts = new ArrayList<>();
+                || Util.isWrapperClass(object.getClass());
+    }
+
+    /** Describes what tells an object from the other instances of its class. */
+    private static List<String> describeContents(Object object) {
+        Class<?> type = object.getClass();
         if (Loggers.isLogger(type)) {
-            parts.add(Loggers.name(object));
-        } else if (isLambdaOrFieldless(type)) {
-            // The fields of a lambda hold what it has captured.
-            ReflectedClasses.fields(type)
-                    .forEach(field -> parts.add(contentName(ReflectedClasses.read(field, object))));
-        } else if (covers(type) && object instanceof Serializable) {
-            // A comparator or lambda of the JDK, whose fields reflection cannot read. Serialise it instead: the
-            // callback gets each object inside it, and the bytes show how those objects are nested.
-            byte[] structure = JdkInternals.serialize(object, part -> {
-                if (!onlyLinksOtherParts(part)) {
-                    parts.add(contentName(part));
-                }
-            });
-            parts.add(Arrays.toString(structure));
-        } else {
-            throw new KryoException("a lambda with state");
+            return Collections.singletonList(Loggers.name(object));
         }
-        // The UUID only serves as a short hash of the class and the parts.
-        return UUID.nameUUIDFromBytes((type.getName() + parts).getBytes(StandardCharsets.UTF_8))
-                .toString();
+        if (ReflectedClasses.isJdk(type)) {
+            if (covers(type) && object instanceof Serializable) {
+                return describeJdkFunction(object);
+            }
+        } else if (isLambda(type) || hasNoFields(type)) {
+            // The fields of a lambda hold what it has captured.
+            return ReflectedClasses.fields(type).stream()
+                    .map(field -> keyOf(ReflectedClasses.read(field, object)))
+                    .toList();
+        }
+        throw new KryoException("a lambda with state");
+    }
+
+    private static boolean hasNoFields(Class<?> type) {
+        return ReflectedClasses.fields(type).isEmpty() && ReflectedClasses.hasOnlyReadableFields(type);
+    }
+
+    /**
+     * Describes a function of the JDK, such as the result of {@code Comparator.comparing(f).reversed()}. Reflection
+     * cannot read its fields. But Java's serialisation visits each object inside it, here {@code f}, and the serialised
+     * bytes show how those objects are nested.
+     */
+    private static List<String> describeJdkFunction(Object function) {
+        List<String> description = new ArrayList<>();
+        byte[] nesting = JdkInternals.serialize(function, part -> {
+            if (!onlyLinksOtherParts(part)) {
+                description.add(keyOf(part));
+            }
+        });
+        description.add(Arrays.toString(nesting));
+        return description;
     }
 
     /**

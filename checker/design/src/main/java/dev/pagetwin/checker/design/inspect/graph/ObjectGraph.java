@@ -75,22 +75,22 @@ public final class ObjectGraph {
         Map<Place, Integer> counts = new HashMap<>();
         Map<Place, Set<Object>> seenElements = new HashMap<>();
         walk(design, field, (place, object) -> {
-            // A repeated number is no sign of a placeholder, since Java shares the boxes of small numbers.
-            boolean mayBePlaceholder = place.path().endsWith(".element") && !(object instanceof Number);
-            if (mayBePlaceholder) {
-                if (isEmptyPlaceholder(object)) {
-                    return;
-                }
-                boolean isNew = seenElements
-                        .computeIfAbsent(place, key -> identitySet())
-                        .add(object);
-                if (!isNew) {
-                    return;
-                }
+            if (!mayBePlaceholder(place, object) || addIfNewAndNotEmpty(place, object, seenElements)) {
+                counts.merge(place, 1, Integer::sum);
             }
-            counts.merge(place, 1, Integer::sum);
         });
         return counts;
+    }
+
+    /** Any element may be, except a number: Java shares the boxes of small numbers, so their repeats mean nothing. */
+    private static boolean mayBePlaceholder(Place place, Object object) {
+        return place.path().endsWith(".element") && !(object instanceof Number);
+    }
+
+    /** Returns whether the element was added to those that were seen at its place. */
+    private static boolean addIfNewAndNotEmpty(Place place, Object element, Map<Place, Set<Object>> seen) {
+        return !isEmptyPlaceholder(element)
+                && seen.computeIfAbsent(place, key -> identitySet()).add(element);
     }
 
     /**
@@ -129,15 +129,16 @@ public final class ObjectGraph {
      */
     private static Node childNode(Node parent, String label, Object child) {
         for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
-            // Only objects with fields are links. Nested arrays and collections, such as a list of lists, are not.
-            boolean isAnotherLink = ancestor.object().getClass() == child.getClass()
-                    && !ReflectedClasses.fields(child.getClass()).isEmpty()
-                    && !(child instanceof Iterable);
-            if (isAnotherLink) {
+            if (ancestor.object().getClass() == child.getClass() && canBeLink(child)) {
                 return new Node(child, ancestor.path(), ancestor.parent());
             }
         }
         return new Node(child, parent.path() + "." + label, parent);
+    }
+
+    /** Only objects with fields are links. Nested arrays and collections, such as a list of lists, are not. */
+    private static boolean canBeLink(Object object) {
+        return !ReflectedClasses.fields(object.getClass()).isEmpty() && !(object instanceof Iterable);
     }
 
     /**

@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.design.inspect.graph.DirectReferences;
+import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
+import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds static fields in which a JUnit test could replace a lambda, such as {@code static IntSupplier limit = () -> 4}.
+ * {@link TestStaticsCheck} refuses such a field, since it could not tell whether the test has changed it: it compares
+ * hashes, and all lambdas that are written in one class have the same {@link PortableHash}.
+ */
+final class ReplaceableLambdas {
+    private ReplaceableLambdas() {}
+
+    /** Whether a test could replace a lambda in this static field, or in an object that the field leads to. */
+    static boolean existIn(Field field) {
+        // The class of a lambda is a hidden class.
+        return replaceableValues(field).stream()
+                .anyMatch(value -> value != null && value.getClass().isHidden());
+    }
+
+    /**
+     * The values that a static field leads to, and that a test could replace: the field's own value unless the field is
+     * final, the contents of mutable containers, and the values of non-final fields in the user's objects.
+     */
+    private static List<@Nullable Object> replaceableValues(Field field) {
+        List<@Nullable Object> replaceable = new ArrayList<>();
+        if (!isFinal(field)) {
+            replaceable.add(ReflectedClasses.read(field, field.getDeclaringClass()));
+        }
+        ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
+            if (isMutableContainer(object)) {
+                DirectReferences.forEach(object, (label, child) -> {
+                    // The comparator of a sorted collection cannot be replaced.
+                    if (!label.equals("comparator")) {
+                        replaceable.add(child);
+                    }
+                });
+            } else if (ReflectedClasses.isUserClass(object.getClass())) {
+                ReflectedClasses.fields(object.getClass()).stream()
+                        .filter(part -> !isFinal(part))
+                        .forEach(part -> replaceable.add(ReflectedClasses.read(part, object)));
+            }
+        });
+        return replaceable;
+    }
+
+    private static boolean isMutableContainer(Object object) {
+        boolean isContainer = object instanceof Map
+                || object instanceof Collection
+                || object instanceof Object[]
+                || object instanceof AtomicReference
+                || object instanceof ThreadLocal;
+        // List.of() and the immutable collections of libraries are recognised by the name of their class.
+        return isContainer && !object.getClass().getName().contains("Immutable");
+    }
+
+    private static boolean isFinal(Field field) {
+        return Modifier.isFinal(field.getModifiers());
+    }
+}
