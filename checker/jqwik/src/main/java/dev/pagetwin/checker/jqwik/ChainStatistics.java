@@ -100,7 +100,7 @@ final class ChainStatistics {
         return requirements;
     }
 
-    Path reports() {
+    Path reportDirectory() {
         return reportDirectory;
     }
 

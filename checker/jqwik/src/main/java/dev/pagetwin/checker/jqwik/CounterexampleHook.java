@@ -115,7 +115,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         }
         // pagetwin has already tried to shorten this failure, without success. Report it as it is.
         if (thrown instanceof UnshrunkFailure failure) {
-            return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
+            return result.mapToFailed(new JunitCheck(context.label(), statistics.reportDirectory()).errorOf(failure));
         }
         DivergenceError error = divergenceAmongCauses(thrown)
                 .or(() -> divergenceOfFailedChain(result))

@@ -221,7 +221,7 @@ final class ExactKryo extends Kryo {
      * Checks that each library collection that was just written or read can still find all its entries, and throws a
      * {@link KryoException} otherwise. Returns the number of collections checked.
      */
-    int verifyLibraryCollections() {
+    int verifyAndCountLibraryCollections() {
         return libraryCollections.verifyLookups();
     }
 

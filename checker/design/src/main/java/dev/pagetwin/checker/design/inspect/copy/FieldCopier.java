@@ -83,7 +83,7 @@ public final class FieldCopier {
         for (Field field : fields) {
             try {
                 kryo.writeClassAndObject(out, ReflectedClasses.read(field, design));
-                collections += kryo.verifyLibraryCollections();
+                collections += kryo.verifyAndCountLibraryCollections();
             } catch (RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }
@@ -105,7 +105,7 @@ public final class FieldCopier {
         for (Field field : fields) {
             try {
                 field.set(design, kryo.readClassAndObject(in));
-                kryo.verifyLibraryCollections();
+                kryo.verifyAndCountLibraryCollections();
             } catch (IllegalAccessException | RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }

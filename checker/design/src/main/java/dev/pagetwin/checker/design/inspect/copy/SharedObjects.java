@@ -120,7 +120,7 @@ final class SharedObjects {
         List<Object> parts = new ArrayList<>();
         JdkInternals.serialize(comparator, parts::add);
         // Ignore the JDK's own wrappers, such as the array that holds a lambda's captured values.
-        parts.removeIf(StatelessFunctionSerializer::onlyLinksOtherParts);
+        parts.removeIf(StatelessFunctionSerializer::isJdkWrapper);
         return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
     }
 }

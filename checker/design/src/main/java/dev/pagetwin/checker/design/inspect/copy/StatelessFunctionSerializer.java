@@ -135,7 +135,7 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
     private static List<String> describeJdkFunction(Object function) {
         List<String> description = new ArrayList<>();
         byte[] nesting = JdkInternals.serialize(function, part -> {
-            if (!onlyLinksOtherParts(part)) {
+            if (!isJdkWrapper(part)) {
                 description.add(keyOf(part));
             }
         });
@@ -147,7 +147,7 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
      * Whether an object inside a serialised JDK comparator is only a wrapper around other objects. The wrappers are the
      * serialised form of a lambda, the array of its captured values, and a nested JDK comparator.
      */
-    static boolean onlyLinksOtherParts(Object part) {
+    static boolean isJdkWrapper(Object part) {
         return part instanceof SerializedLambda
                 || part.getClass() == Object[].class
                 || (part instanceof Comparator && ReflectedClasses.isJdk(part.getClass()));

@@ -42,7 +42,7 @@ public final class DirectReferences {
         } else if (object instanceof Collection || object instanceof RichIterable) {
             // RichIterable and PrimitiveIterable are the collection types of the library Eclipse Collections.
             ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
-        } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
+        } else if (object instanceof PrimitiveIterable && EclipseTable.mapsObjectsToPrimitives(object.getClass())) {
             // This is a map from objects to primitives, such as ObjectIntHashMap. Visit its entries and not its fields,
             // since its internal arrays also hold markers for removed keys.
             for (TableEntry entry : TableEntry.entriesOf(object)) {

@@ -68,7 +68,7 @@ public final class EclipseTable {
     }
 
     /** Whether the class maps objects to primitive values. */
-    public static boolean hasObjectKeys(Class<?> type) {
+    public static boolean mapsObjectsToPrimitives(Class<?> type) {
         return forClass(type) != null && type.getSimpleName().startsWith("Object");
     }
 
