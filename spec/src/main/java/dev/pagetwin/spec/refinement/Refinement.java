@@ -69,20 +69,20 @@ public final class Refinement {
                 withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
         boolean isAllowed =
                 !designResult.equals(NO_MEMORY) || hasInjectedObstacle || storeMayBeFull(withoutRace, before);
-        return isAllowed ? chosen(op, designResult).step(before) : specified;
+        return isAllowed ? withAllocationLike(op, designResult).step(before) : specified;
     }
 
     /** Returns the operation, changed so that its tag allocation fails exactly if the design has reported ENOMEM. */
-    public static Op chosen(Op op, Result designResult) {
+    public static Op withAllocationLike(Op op, Result designResult) {
         if (op instanceof Raced raced) {
-            return new Raced(chosen(raced.alone(), designResult), raced.race());
+            return new Raced(withAllocationLike(raced.alone(), designResult), raced.race());
         }
         Op.Alloc failing = designResult.equals(NO_MEMORY) ? Op.Alloc.FAILS : Op.Alloc.OK;
         return op instanceof SavesTags save ? save.withTagalloc(failing) : op;
     }
 
     /** The promise to report as broken, given that the design's result differs from the specification's. */
-    public static DesignPromise brokenBy(Result designResult) {
+    public static DesignPromise promiseBrokenByResult(Result designResult) {
         return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
     }
 
@@ -103,7 +103,7 @@ public final class Refinement {
     // ---- initialising, saving and restoring
 
     /** The promise that the design's state breaks, or null if the state differs only by the allowed choices. */
-    public static @Nullable DesignPromise brokenBy(Machine specified, Machine design) {
+    public static @Nullable DesignPromise promiseBrokenByState(Machine specified, Machine design) {
         Machine adopted = design == specified ? design : adopt(specified, design);
         if (adopted.equals(design)) {
             return null;

@@ -135,7 +135,7 @@ public final class StepShow {
         LiveRun run = taken.run();
         Bounds bounds = run.machine().bounds();
         Run runBeforeCleanup = run.recorded();
-        Cleanup.end(run);
+        Cleanup.appendTo(run);
         if (run.hasFailed()) {
             Counterexample cex = CounterexampleDrafts.ofHandChosenSteps(
                             design, compare, /* bug= */ null, bounds, run.replayFailure(design))

@@ -100,10 +100,10 @@ final class FolioActions {
         return twin -> {
             Machine m = twin.machine();
             Optional<Arbitrary<Address>> addresses =
-                    MmArbitraries.addresses(m, at -> hasNextStep(goals.swapoff(at.mm(), at.va()), m));
+                    MmArbitraries.addresses(m, at -> hasNextStep(goals.bringBackBySwapoff(at.mm(), at.va()), m));
             return drawOrSkip(addresses, at -> {
                 String text = "swapoff and unuse " + describe(at);
-                return transformers.following(text, () -> goals.swapoff(at.mm(), at.va()));
+                return transformers.following(text, () -> goals.bringBackBySwapoff(at.mm(), at.va()));
             });
         };
     }

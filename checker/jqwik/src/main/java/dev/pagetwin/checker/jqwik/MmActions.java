@@ -103,7 +103,7 @@ final class MmActions {
      * when all memory is free.
      */
     void cleanUp(Twin twin) {
-        Cleanup.end(transformers.resume(twin));
+        Cleanup.appendTo(transformers.resume(twin));
     }
 
     // ---- Any operation

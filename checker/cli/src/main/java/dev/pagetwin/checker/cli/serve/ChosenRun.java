@@ -158,7 +158,7 @@ final class ChosenRun {
      */
     ChosenRun withCleanup() {
         ChosenRun copy = copy();
-        Cleanup.end(copy.run);
+        Cleanup.appendTo(copy.run);
         return copy;
     }
 

@@ -61,7 +61,7 @@ final class NearbySteps {
                 String signature = arg.name() + arg.type() + arg.nullable();
                 return valuesBySignature.computeIfAbsent(signature, key -> valuesOf(arg));
             });
-            steps.addAll(candidates.possibleOrNearest(machine));
+            steps.addAll(candidates.possibleOrBestRejected(machine));
         }
         return steps;
     }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.checker.model.twin.FailingRaceFinder;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -133,7 +133,7 @@ public final class InheritedFailures {
         }
         // Search for a race that makes the base fail in the last step. If there is none, failingStep has no race.
         Op failingStep =
-                new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
+                new FailingRaceFinder(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
         PteRace baseRace = Raced.accessDuring(failingStep);
         // The other CPU must make the same kind of access in both races.
         if (baseRace == null || baseRace.access() != race.access()) {

@@ -51,7 +51,7 @@ public record TargetReplay(
             return withoutFailure(reason.getMessage());
         }
         cex.allOps().forEach(run::take);
-        Cleanup.end(run);
+        Cleanup.appendTo(run);
         if (!run.hasFailed()) {
             design.runEnded(/* passed= */ true);
             return withoutFailure(skipReasonOfPassingRun(cex, run));

@@ -113,7 +113,7 @@ public final class StepFileRunner {
         if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
             notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
         }
-        Cleanup.end(run);
+        Cleanup.appendTo(run);
         if (run.hasFailed()) {
             return shrinkAndWrite(
                     path,

@@ -102,7 +102,7 @@ final class ContpteExpander extends MachineExpander {
     public void load(long[] words, int from, int length) {
         loadedSnapshot = Snapshot.unpacked(words, from, length);
         kernel.restore(loadedSnapshot);
-        loaded.setMachine(impl.machine(boot));
+        loaded.setMachine(impl.readState(boot));
         loadedViews.clear();
         for (ContpteStates reader : readers) {
             loadedViews.add(new CoreView(reader, reader.ptes()));

@@ -112,7 +112,7 @@ final class PairStepJudge {
         }
         Snapshot after = kernel.currentSnapshot();
         // Apart from the extra dirty bits, the implementation must match the specification's own state.
-        if (hasExtraDirtyBits && !quick.isConsistent(spec)) {
+        if (hasExtraDirtyBits && !quick.passesTolerantCheck(spec)) {
             return false;
         }
         boolean isKernelUnchanged = kernel.isLoadedSnapshot(after);
@@ -154,10 +154,10 @@ final class PairStepJudge {
     private boolean implementationMatches(Machine after) {
         if (!allowsRefinement) {
             // This comparison also checks the kernel's internal data structures.
-            return quick.isConsistent(after);
+            return quick.passesTolerantCheck(after);
         }
         // If refinement is allowed, only an exact match passes quickly. Any other state is left to judgeInFull.
-        return settings.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
+        return settings.trustsSpecification() ? quick.passesExactCheck(after) : quick.passesExactCheckAndInvariants(after);
     }
 
     /**

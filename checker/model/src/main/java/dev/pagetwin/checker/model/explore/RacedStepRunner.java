@@ -111,7 +111,7 @@ final class RacedStepRunner {
             return null;
         }
         LongArrayList visibleChange = new LongArrayList();
-        quick.appendLastStep(visibleChange);
+        quick.appendLastEventsTo(visibleChange);
         visibleChange.addAll(loadedDesignState);
         return new OpenRaces(races, visibleChange);
     }

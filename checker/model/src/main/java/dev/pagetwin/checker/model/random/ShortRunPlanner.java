@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.checker.model.twin.FailingRaceFinder;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 import java.util.function.Function;
@@ -183,7 +183,7 @@ final class ShortRunPlanner {
                 compare,
                 preset,
                 MAX_SHORT_STEPS,
-                run -> sweep.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
+                run -> sweep.run(run, new FailingRaceFinder(preset.bounds(), design, compare), RandomNumbers.of(seed)));
     }
 
     /** Plans a random run from one of the starts. {@code turn} runs have used this list of starts before. */

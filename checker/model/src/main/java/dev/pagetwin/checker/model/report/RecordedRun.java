@@ -142,7 +142,7 @@ public record RecordedRun(
         Machine spec = twin.machine();
         Side specSide = new Side(spec, Accounting.of(spec));
         Side impl = traced.unlessItThrows(
-                () -> new Side(twin.implMachine(), twin.implementation().accounting(spec)));
+                () -> new Side(twin.implMachine(), twin.implementation().readAccounting(spec)));
         List<String> savedTags =
                 traced.unlessItThrows(() -> savedTags(twin.implementation().hiddenState(), spec.bounds()));
         Map<String, Long> rawPtes =

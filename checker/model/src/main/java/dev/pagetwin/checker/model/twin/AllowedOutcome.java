@@ -43,7 +43,7 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
      */
     static AllowedOutcome pickFor(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
         PteRace race = Raced.accessDuring(op);
-        HardwareEvent.Marked hardwareUpdate = impl.log().hardwareUpdate();
+        HardwareEvent.Marked hardwareUpdate = impl.eventLog().hardwareUpdate();
         if (race == null || hardwareUpdate == null) {
             // No other CPU has accessed a page, or its access has set no young or dirty bit.
             return withoutRace(op, before, answer, compare);
@@ -54,7 +54,7 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
         List<Outcome> outcomes = new ArrayList<>(race.outcomes(before, hardwareUpdate.contiguous(), stepAlone));
         if (storedWhileUnfolding(race, hardwareUpdate, impl.events())) {
             // The design cannot tell that this dirty bit is new, so it may copy the bit to the block's other PTEs.
-            Machine implAfter = impl.machine(before);
+            Machine implAfter = impl.readState(before);
             outcomes.addAll(new SpreadDirtyBit(race, before, implAfter).outcomes(stepAlone));
         }
         return pickRaceOutcome(race, answer, impl, outcomes);
@@ -107,9 +107,9 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
         Outcome withLostDirtyBit = null;
         for (Outcome candidate : outcomes) {
             // The implementation's current state. The argument only supplies the parts that the kernel does not keep.
-            Machine actual = impl.machine(candidate.machine());
+            Machine actual = impl.readState(candidate.machine());
             boolean isReached =
-                    candidate.result().equals(answer) && Refinement.brokenBy(candidate.machine(), actual) == null;
+                    candidate.result().equals(answer) && Refinement.promiseBrokenByState(candidate.machine(), actual) == null;
             if (isReached) {
                 return exactly(candidate);
             }

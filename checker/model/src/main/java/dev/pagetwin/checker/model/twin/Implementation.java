@@ -163,12 +163,12 @@ public final class Implementation {
     // ---- observing
 
     /** The current state, with the gaps filled in from {@code spec} as the class comment describes. */
-    public Machine machine(Machine spec) {
+    public Machine readState(Machine spec) {
         return abstraction.machine(spec);
     }
 
     /** The current reference counts, and the tags that were saved for swap and have leaked. */
-    public Accounting accounting(Machine spec) {
+    public Accounting readAccounting(Machine spec) {
         return abstraction.accounting(spec);
     }
 
@@ -301,7 +301,7 @@ public final class Implementation {
         return abstraction;
     }
 
-    EventLog log() {
+    EventLog eventLog() {
         return log;
     }
 

@@ -97,7 +97,7 @@ public final class Oracle {
      * of each page, such as the PTEs that map it, and take quadratic time. Use this only if the state's mappings and
      * reference counts are known to equal the specification's.
      */
-    List<String> brokenStateInvariantsWithoutCounting(Machine m, Accounting accounting) {
+    List<String> brokenStateInvariantsExceptSlow(Machine m, Accounting accounting) {
         return stateInvariants.brokenExceptSlow(m, accounting);
     }
 

@@ -61,7 +61,7 @@ public final class QuickChecks {
     QuickChecks(Implementation impl, MonitorCache monitors) {
         this.impl = impl;
         this.kernel = impl.kernel();
-        this.log = impl.log();
+        this.log = impl.eventLog();
         this.monitors = monitors;
     }
 
@@ -168,7 +168,7 @@ public final class QuickChecks {
      * Appends the last step's hardware events to a cache key, in as much detail as the monitors need. Steps with equal
      * keys have equal events.
      */
-    public void appendLastStep(LongArrayList key) {
+    public void appendLastEventsTo(LongArrayList key) {
         log.appendToCacheKey(key);
     }
 
@@ -178,7 +178,7 @@ public final class QuickChecks {
      * Whether the implementation is in the specification's state {@code spec}, apart from differences that no program
      * can see, and {@link #passesSelfChecks passes its self-checks}. The caller checks the specification's invariants.
      */
-    public boolean isConsistent(Machine spec) {
+    public boolean passesTolerantCheck(Machine spec) {
         try {
             return (impl.matchesExactly(spec) || matchesWithTolerances(spec)) && passesSelfChecks(spec);
         } catch (Throwable e) {
@@ -189,11 +189,11 @@ public final class QuickChecks {
 
     /** The slow comparison, which permits the invisible differences that {@link Abstraction} lists. */
     private boolean matchesWithTolerances(Machine spec) {
-        return impl.machine(spec).equals(spec) && impl.accounting(spec).equals(impl.expectedAccounting(spec));
+        return impl.readState(spec).equals(spec) && impl.readAccounting(spec).equals(impl.expectedAccounting(spec));
     }
 
-    /** Like {@link #isConsistent}, but permits no difference at all. */
-    public boolean isExactlyIn(Machine spec) {
+    /** Like {@link #passesTolerantCheck}, but permits no difference at all. */
+    public boolean passesExactCheck(Machine spec) {
         try {
             return impl.matchesExactly(spec) && passesSelfChecks(spec);
         } catch (Throwable e) {
@@ -202,10 +202,10 @@ public final class QuickChecks {
         }
     }
 
-    /** Like {@link #isExactlyIn}, and the specification's invariants hold too. */
-    public boolean isExactlyInValidState(Machine spec) {
+    /** Like {@link #passesExactCheck}, and the specification's invariants hold too. */
+    public boolean passesExactCheckAndInvariants(Machine spec) {
         try {
-            return isExactlyIn(spec)
+            return passesExactCheck(spec)
                     && oracle.brokenStateInvariants(spec, impl.expectedAccounting(spec))
                             .isEmpty();
         } catch (Throwable e) {

@@ -162,7 +162,7 @@ public final class StepChecker {
         List<String> broken = brokenStateInvariants(spec, after);
         if (op != null) {
             // An operation says whether its allocation fails. If that is the design's choice, make the two agree.
-            Op taken = compare.permitsDesignChoices() ? Refinement.chosen(op, answer) : op;
+            Op taken = compare.permitsDesignChoices() ? Refinement.withAllocationLike(op, answer) : op;
             broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
         }
         broken.addAll(oracle.brokenMonitors(before, events));
@@ -176,13 +176,13 @@ public final class StepChecker {
      */
     private List<String> brokenStateInvariants(Machine spec, ObservedState after) {
         return ModelSize.isLarge(spec.bounds()) && hasCorrectMappingsAndCounts(spec, after)
-                ? oracle.brokenStateInvariantsWithoutCounting(after.machine(), after.accounting())
+                ? oracle.brokenStateInvariantsExceptSlow(after.machine(), after.accounting())
                 : oracle.brokenStateInvariants(after.machine(), after.accounting());
     }
 
     private boolean hasCorrectMappingsAndCounts(Machine spec, ObservedState after) {
         // No legal choice changes a mapping.
-        boolean differsOnlyByLegalChoices = Refinement.brokenBy(spec, after.machine()) == null;
+        boolean differsOnlyByLegalChoices = Refinement.promiseBrokenByState(spec, after.machine()) == null;
         return differsOnlyByLegalChoices && after.accounting().equals(impl.expectedAccounting(after.machine()));
     }
 
@@ -210,8 +210,8 @@ public final class StepChecker {
      */
     private static List<String> brokenPromise(AllowedOutcome allowed, Result answer, ObservedState after) {
         DesignPromise promise = answer.equals(allowed.result())
-                ? Refinement.brokenBy(allowed.machine(), after.machine())
-                : Refinement.brokenBy(answer);
+                ? Refinement.promiseBrokenByState(allowed.machine(), after.machine())
+                : Refinement.promiseBrokenByResult(answer);
         return promise == null ? List.of() : List.of(promise.property());
     }
 

@@ -161,7 +161,7 @@ public final class Twin {
 
     /** The implementation's current state, in the specification's types. */
     public Machine implMachine() {
-        return impl.machine(machine);
+        return impl.readState(machine);
     }
 
     /**

@@ -60,8 +60,8 @@ class FastPathsTest {
     /** The pieces as the exhaustive search puts them together. */
     private static boolean passes(QuickChecks checks, Op op, Machine before, Compare compare) {
         Predicate<Outcome> isInState = outcome -> compare.permitsDesignChoices()
-                ? checks.isExactlyInValidState(outcome.machine())
-                : checks.isConsistent(outcome.machine());
+                ? checks.passesExactCheckAndInvariants(outcome.machine())
+                : checks.passesTolerantCheck(outcome.machine());
         Outcome specified = op.apply(before);
         if (op.guard(before) != null) {
             return checks.isRejected(op, op.guard(before)) && isInState.test(specified);

@@ -102,7 +102,7 @@ final class CaseExploration {
      * cut off at {@link #MAX_STEPS}.
      */
     private static void cleanUp(LiveRun models) throws UnsupportedByModel {
-        Cleanup.end(models);
+        Cleanup.appendTo(models);
         if (models.isOver() && !models.hasFailed()) {
             throw new UnsupportedByModel("runs of more than " + MAX_STEPS + " steps");
         }

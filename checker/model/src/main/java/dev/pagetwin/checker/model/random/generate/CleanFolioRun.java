@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.checker.model.twin.FailingRaceFinder;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /**
  * A run that looks for races between the kernel and the hardware's updates of the dirty and access bits. It maps a
  * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it, such as mprotect. At
- * every PTE write of these calls, a {@link RaceSweep} tries a racing hardware access. Randomly placed races would
+ * every PTE write of these calls, a {@link FailingRaceFinder} tries a racing hardware access. Randomly placed races would
  * seldom find such a bug, because it may need one particular access to one PTE out of 16.
  *
  * @param preset the size of the machine, and the operations that are allowed
@@ -146,7 +146,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     }
 
     /** Takes all steps of this run. The last steps are the cleanup, which reads back and frees all memory. */
-    public void run(LiveRun run, RaceSweep raceFinder, RandomNumbers random) {
+    public void run(LiveRun run, FailingRaceFinder raceFinder, RandomNumbers random) {
         int order = preset.bounds().order();
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
         run.take(new Large.Fault(MM, START, order, Pfn.of(0)));

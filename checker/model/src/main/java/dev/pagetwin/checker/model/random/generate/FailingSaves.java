@@ -137,7 +137,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         int allocations = swapOut(run, reclaim, failing);
         run.compareEvery(Integer.MAX_VALUE);
         // Read back and free all memory, but keep the process alive for the next case.
-        cleanup.appendKeeping(MM);
+        cleanup.appendWithSurvivor(MM);
         return allocations;
     }
 

@@ -182,7 +182,7 @@ record InterruptedRun(
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
             // Read all tags back and free everything. The cleanup compares the states only once, at its end.
             run.compareEvery(NEVER);
-            cleanup.appendKeeping(/* survivor= */ FIRST_MM);
+            cleanup.appendWithSurvivor(/* survivor= */ FIRST_MM);
             // The next case needs an empty machine, so stop if the cleanup has left anything over.
             if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
                 return;

@@ -217,7 +217,7 @@ final class ProcessActivities extends KernelGoals {
             // The access needs a fault for as long as the specification rejects it. guard() returns the reason for the
             // rejection, or null if the access is allowed.
             boolean needsFault = m.mm(mm).vmas().has(va) && access.guard(m) != null;
-            return needsFault ? fault(m, mm, va, write) : null;
+            return needsFault ? faultStep(m, mm, va, write) : null;
         };
     }
 

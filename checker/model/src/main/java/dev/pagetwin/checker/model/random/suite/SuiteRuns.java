@@ -132,7 +132,7 @@ final class SuiteRuns {
                     run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));
                 }
                 script.accept(run, RandomNumbers.of(runSeed));
-                Cleanup.end(run);
+                Cleanup.appendTo(run);
             }));
         }
     }

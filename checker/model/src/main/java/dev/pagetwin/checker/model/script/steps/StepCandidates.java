@@ -122,7 +122,7 @@ public final class StepCandidates {
      * All possible candidates. If all are rejected, only the candidate that best explains why. Empty if there is no
      * candidate at all.
      */
-    public List<Op> possibleOrNearest(Machine machine) {
+    public List<Op> possibleOrBestRejected(Machine machine) {
         List<Op> possible = candidates().filter(op -> isPossible(op, machine)).toList();
         if (!possible.isEmpty() || combinations.isEmpty()) {
             return possible;

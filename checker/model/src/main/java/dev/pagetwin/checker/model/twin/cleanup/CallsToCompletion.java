@@ -34,7 +34,7 @@ final class CallsToCompletion {
     }
 
     /** Begins a call if the specification accepts its first step, and finishes all calls. Returns whether it began. */
-    boolean make(Op first) {
+    boolean runToEnd(Op first) {
         boolean began = run.takeIfEnabled(first);
         finishAll();
         return began;
@@ -57,7 +57,7 @@ final class CallsToCompletion {
      */
     void discard(MmId mm, Va va, int pages) {
         Offset shmemOffset = run.machine().offset(mm, va);
-        make(shmemOffset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(shmemOffset));
+        runToEnd(shmemOffset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(shmemOffset));
     }
 
     /**

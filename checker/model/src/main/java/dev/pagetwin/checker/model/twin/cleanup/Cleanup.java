@@ -55,7 +55,7 @@ public final class Cleanup {
      *
      * @throws IllegalStateException as {@link #append} does
      */
-    public static void end(LiveRun run) {
+    public static void appendTo(LiveRun run) {
         of(run).append();
     }
 
@@ -73,7 +73,7 @@ public final class Cleanup {
      */
     public void append() {
         run.checkState();
-        appendKeeping(/* survivor= */ null);
+        appendWithSurvivor(/* survivor= */ null);
     }
 
     /**
@@ -83,7 +83,7 @@ public final class Cleanup {
      * @param survivor the process that is to stay alive, or null if any process may be the last to remain
      * @throws IllegalStateException as {@link #append} does
      */
-    public void appendKeeping(@Nullable MmId survivor) {
+    public void appendWithSurvivor(@Nullable MmId survivor) {
         calls.finishAll();
         boolean hasCallInProgress = run.machine().mms().any(mm -> mm.call() != null);
         calls.requireDone(!hasCallInProgress, "finish its calls");
@@ -107,7 +107,7 @@ public final class Cleanup {
     private void exitAllExcept(MmId survivor) {
         for (MmId mm : run.machine().mms().keys()) {
             if (!mm.equals(survivor)) {
-                calls.make(new Exit(mm));
+                calls.runToEnd(new Exit(mm));
             }
         }
     }
@@ -126,7 +126,7 @@ public final class Cleanup {
         Op op = Teardown.next(run.machine());
         while (op != null && !stopsBefore.test(op)) {
             // If the specification or the user rules out the wider munmap, fall back to the proposed step.
-            boolean began = calls.make(widenMunmap(op)) || calls.make(op);
+            boolean began = calls.runToEnd(widenMunmap(op)) || calls.runToEnd(op);
             if (!began) {
                 return;
             }
@@ -179,7 +179,7 @@ public final class Cleanup {
 
     /** Begins a call if the specification accepts its first step, and finishes all calls. Returns whether it began. */
     public boolean makeCall(Op first) {
-        return calls.make(first);
+        return calls.runToEnd(first);
     }
 
     /** Finishes every call and unlocks every folio. A running swapoff is left running. */

@@ -85,13 +85,13 @@ public class KernelGoals extends StepChooser {
 
     private @Nullable Op stepTowardsAccess(Machine m, MmId mm, Va va, boolean write) {
         // If a call holds the mmap lock of the process, continue that call first.
-        Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
+        Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : faultStep(m, mm, va, write);
         // If the process has to wait, finish the work of others that blocks it.
         return ownStep == null ? FinishingSteps.ofAnyWork(this, m) : ownStep;
     }
 
     /** The step that begins the page fault of an access, or null if it has to wait. */
-    protected final @Nullable Op fault(Machine m, MmId mm, Va va, boolean write) {
+    protected final @Nullable Op faultStep(Machine m, MmId mm, Va va, boolean write) {
         Pte pte = m.mm(mm).ptes().get(va);
         Offset shmemOffset = m.mm(mm).vmas().at(va).offset();
         if (pte instanceof Pte.Present entry && entry.waits()) {
@@ -138,7 +138,7 @@ public class KernelGoals extends StepChooser {
      * Uses swapoff to bring back the swapped-out page at an address. If no swapoff is running, begins one on the page's
      * device. Does not end the swapoff.
      */
-    public Goal swapoff(MmId mm, Va va) {
+    public Goal bringBackBySwapoff(MmId mm, Va va) {
         return m -> {
             SlotId slot = m.alive(mm) ? slotAt(m, mm, va) : null;
             if (slot == null) {

@@ -102,11 +102,11 @@ final class PageReadBack {
             }
             // The ghost state is the specification's record of what user space has last stored.
             boolean expectsTags = !file.ghost().at(offset).tags().isZero();
-            if (calls.make(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
+            if (calls.runToEnd(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
                 run.takeStepsOf(goals.access(mm, va, /* write= */ false));
                 readPage(mm, va);
-                calls.make(new Munmap(mm, va, ONE_PAGE));
-                calls.make(new Punch(offset));
+                calls.runToEnd(new Munmap(mm, va, ONE_PAGE));
+                calls.runToEnd(new Punch(offset));
             }
         }
     }
@@ -146,7 +146,7 @@ final class PageReadBack {
             run.takeStepsOf(goals.unuse(mm, va));
         }
         if (!vma.prot().readable()) {
-            calls.make(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
+            calls.runToEnd(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
         }
         if (!run.takeStepsOf(goals.access(mm, va, /* write= */ false))) {
             // The fault has not succeeded, probably for lack of a free frame. Make room, and try again.
@@ -162,16 +162,16 @@ final class PageReadBack {
      */
     private void releasePinsMlocksAndPageCache() {
         for (MmId mm : run.machine().mms().keys()) {
-            run.machine().mm(mm).pins().keys().forEach(va -> calls.make(new Unpin(mm, va)));
+            run.machine().mm(mm).pins().keys().forEach(va -> calls.runToEnd(new Unpin(mm, va)));
             run.machine().mm(mm).vmas().forEach((va, vma) -> {
                 if (vma.locked()) {
-                    calls.make(new Munlock(mm, va, ONE_PAGE));
+                    calls.runToEnd(new Munlock(mm, va, ONE_PAGE));
                 }
             });
         }
         for (Offset offset : run.machine().file().entries().keys()) {
             if (run.machine().file().resident(offset) != null) {
-                calls.make(new Punch(offset));
+                calls.runToEnd(new Punch(offset));
             }
         }
     }

@@ -68,11 +68,11 @@ final class TagStorageReuse {
             while (temporaryVmas.size() < frames.size()) {
                 Va va = addressesWithoutVma.get(temporaryVmas.size());
                 temporaryVmas.add(va);
-                calls.make(new Mmap(mm, va, ONE_PAGE, Prot.RW, /* mte= */ false));
+                calls.runToEnd(new Mmap(mm, va, ONE_PAGE, Prot.RW, /* mte= */ false));
             }
             storeData(mm, temporaryVmas, frames);
         }
-        temporaryVmas.forEach(va -> calls.make(new Munmap(mm, va, ONE_PAGE)));
+        temporaryVmas.forEach(va -> calls.runToEnd(new Munmap(mm, va, ONE_PAGE)));
     }
 
     private record StorageBlock(Pfn firstFrame, int frameCount) {}
@@ -98,7 +98,7 @@ final class TagStorageReuse {
     private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
         List<Va> populated = new ArrayList<>();
         for (int i = 0; i < frames.size(); i++) {
-            boolean wasAccepted = calls.make(new Fault(mm, addresses.get(i), /* write= */ true, frames.get(i)));
+            boolean wasAccepted = calls.runToEnd(new Fault(mm, addresses.get(i), /* write= */ true, frames.get(i)));
             if (wasAccepted) {
                 populated.add(addresses.get(i));
             }

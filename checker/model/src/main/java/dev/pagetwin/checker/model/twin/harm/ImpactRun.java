@@ -172,12 +172,12 @@ public final class ImpactRun {
         }
         try {
             // impl.machine(state) is the implementation's current state, with the ghost state of its argument.
-            Machine now = impl.machine(stateWithValidGhost);
+            Machine now = impl.readState(stateWithValidGhost);
             return new ImpactRun(
                     impl,
                     stores,
                     now,
-                    HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stateWithValidGhost), stores));
+                    HarmFinder.findHarm(before, impl.events(), now, impl.readAccounting(stateWithValidGhost), stores));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);
@@ -284,13 +284,13 @@ public final class ImpactRun {
         String implResult = divergence.implResult(expected);
         Implementation impl = twin.implementation();
         try {
-            Machine now = impl.machine(twin.machine());
+            Machine now = impl.readState(twin.machine());
             // The run is in a livelock if the step wrongly asks for a retry, and the state equals an earlier state.
             boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
             // impl.machine(earlier) is the current state with the earlier ghost state, so equals() ignores ghost state.
             if (retriesWrongly
                     && statesBeforeSteps.stream()
-                            .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
+                            .anyMatch(earlier -> impl.readState(earlier).equals(earlier))) {
                 return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             // Two failures count as the same result, even with different errnos.
@@ -298,7 +298,7 @@ public final class ImpactRun {
                     && twin.result() instanceof Result.Failed;
             boolean sameResult = implResult.equals(expected) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
-            return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
+            return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.readAccounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);

@@ -30,7 +30,7 @@ class CleanupTest {
     private static List<String> cleanupOf(String steps) throws CexException {
         LiveRun run = after(steps);
         int ownSteps = run.ops().size();
-        Cleanup.end(run);
+        Cleanup.appendTo(run);
         assertThat(run.divergence()).isNull();
         return run.ops().stream()
                 .skip(ownSteps)
@@ -46,7 +46,7 @@ class CleanupTest {
                 LiveRun run = LiveRun.boot(bugRun.preset().bounds(), Designs.reference(), Compare.STATE)
                         .skippingInvariantsWhileEqual();
                 bugRun.ops().subList(0, steps).forEach(run::take);
-                Cleanup.end(run);
+                Cleanup.appendTo(run);
                 assertThat(run.divergence()).isNull();
                 assertThat(Cleanup.leftOver(run.machine())).isEmpty();
             }
@@ -81,7 +81,7 @@ class CleanupTest {
     @Test
     void mapsShmemWithoutTagsWithoutMte() throws CexException {
         LiveRun run = after("shmem.add");
-        Cleanup.end(run);
+        Cleanup.appendTo(run);
         assertThat(run.ops()).anyMatch(op -> op instanceof Shmem.Mmap mmap && !mmap.mte());
     }
 
@@ -113,7 +113,7 @@ class CleanupTest {
     @Test
     void aStepThatTheUserRulesOutIsNoError() throws CexException {
         LiveRun run = after("mmap; fault; fork").restrictedTo(op -> !(op instanceof Fork.CopyPte));
-        Cleanup.end(run);
+        Cleanup.appendTo(run);
         assertThat(Cleanup.leftOver(run.machine())).contains("A forking");
     }
 }

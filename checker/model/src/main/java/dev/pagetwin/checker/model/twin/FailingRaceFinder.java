@@ -26,14 +26,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A design may be unable to save and restore its state, so each try boots it again and replays the earlier steps.
  * Not thread-safe.
  */
-public final class RaceSweep {
+public final class FailingRaceFinder {
     private final Bounds bounds;
     private final Design design;
     private final Compare compare;
     /** Checks the rules about hardware events, such as PTE writes and TLB flushes, and caches the answers. */
     private final MonitorCache monitors = new MonitorCache();
 
-    public RaceSweep(Bounds bounds, Design design, Compare compare) {
+    public FailingRaceFinder(Bounds bounds, Design design, Compare compare) {
         this.bounds = bounds;
         this.design = design;
         this.compare = compare;
@@ -130,7 +130,7 @@ public final class RaceSweep {
             return true;
         }
         return race.outcomes(before, hardwareUpdate.contiguous(), op::apply).stream()
-                .anyMatch(allowed -> allowed.result().equals(run.result()) && quick.isConsistent(allowed.machine()));
+                .anyMatch(allowed -> allowed.result().equals(run.result()) && quick.passesTolerantCheck(allowed.machine()));
     }
 
     /** Boots the design, and runs steps that have passed before. */
