@@ -89,11 +89,11 @@ final class BenchmarkProcess {
         return 1 + (va * 7 + granule / GRANULES_PER_TAG_RUN) % 15;
     }
 
-    /** Sets up the state that the operation needs. */
+    /** Sets up the state that the operation needs. For "exit", that is a forked child, which will then exit. */
     void prepare(String operation) {
         // There are two VMAs: the tagged pages, and directly behind them the untagged pages.
         manager.mmap(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
-        manager.mmap(PARENT, /* va= */ taggedPages, untaggedPages(), /* mte= */ false);
+        manager.mmap(PARENT, firstUntaggedVa(), untaggedPages(), /* mte= */ false);
         if (operation.equals("populate")) {
             return;
         }
@@ -104,6 +104,10 @@ final class BenchmarkProcess {
             case "swap-in", "swapoff" -> swapOut();
             default -> {}
         }
+    }
+
+    private int firstUntaggedVa() {
+        return FIRST_VA + taggedPages;
     }
 
     private int untaggedPages() {
@@ -119,12 +123,12 @@ final class BenchmarkProcess {
             case "mprotect" -> {
                 // Make both VMAs read-only.
                 manager.mprotect(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
-                manager.mprotect(PARENT, /* va= */ taggedPages, untaggedPages(), /* mte= */ false);
+                manager.mprotect(PARENT, firstUntaggedVa(), untaggedPages(), /* mte= */ false);
             }
             case "mremap" -> {
                 // Move both VMAs up by the size of the process.
-                manager.mremap(PARENT, FIRST_VA, taggedPages, /* to= */ pages);
-                manager.mremap(PARENT, /* va= */ taggedPages, untaggedPages(), /* to= */ pages + taggedPages);
+                manager.mremap(PARENT, FIRST_VA, taggedPages, /* to= */ FIRST_VA + pages);
+                manager.mremap(PARENT, firstUntaggedVa(), untaggedPages(), /* to= */ firstUntaggedVa() + pages);
             }
             case "swap-out" -> manager.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
             case "swap-in" -> manager.swapIn(PARENT, FIRST_VA, pages, FIRST_PFN);

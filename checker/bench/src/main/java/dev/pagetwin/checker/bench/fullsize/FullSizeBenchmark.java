@@ -86,13 +86,14 @@ public final class FullSizeBenchmark {
     private static int compareWithSpecification() {
         int addresses = 0;
         for (String operation : BenchmarkProcess.OPERATIONS) {
-            addresses += compareWithSpecification(operation, /* isAged= */ false)
-                    + compareWithSpecification(operation, /* isAged= */ true);
+            addresses += compareAfter(operation, /* isAged= */ false);
+            addresses += compareAfter(operation, /* isAged= */ true);
         }
         return addresses;
     }
 
-    private static int compareWithSpecification(String operation, boolean isAged) {
+    /** Runs one operation on all three memory managers. Returns the number of addresses compared. */
+    private static int compareAfter(String operation, boolean isAged) {
         BenchmarkProcess expected = prepareProcess(SpecMemoryManager::new, operation, COMPARED_PAGES, isAged);
         expected.run(operation);
         for (IntFunction<MemoryManager> newManager : List.of(PACKED, PLAIN)) {

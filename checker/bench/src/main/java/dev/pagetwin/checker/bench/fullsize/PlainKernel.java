@@ -199,7 +199,7 @@ final class PlainKernel implements MemoryManager {
         PlainVma firstVma = memory.vmaAt(mm, va);
         for (int i = 0; i < len; i++) {
             PlainVma vma = memory.vmasOf(mm).remove(va + i);
-            // VMAs are stored per page, so equal attributes mean the same VMA.
+            // Each page has its own copy of its VMA's attributes. Pages with equal attributes count as one VMA.
             require(firstVma.equals(vma));
             PlainVma replaced = memory.vmasOf(mm).put(to + i, firstVma);
             if (replaced != null) {

@@ -129,7 +129,7 @@ final class PlainMemory {
         return Objects.requireNonNull(value);
     }
 
-    /** Refuses the running call unless the condition holds. */
+    /** Checks a precondition of an mm operation, and throws {@link IllegalStateException} if it does not hold. */
     static void require(boolean condition) {
         if (!condition) {
             throw new IllegalStateException("refused");

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.bench.mutation;
 
-import dev.pagetwin.checker.jqwik.ImplementationChains;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -8,33 +7,28 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.PlannedRun;
-import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.RunObserver;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.RandomGenerator;
-import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sets up mutation testing of the optimised implementation, also called the reference. A mutant is a copy of the
- * implementation with one instruction changed, and a test kills the mutant by failing on it. This class supplies the
- * tests, which all compare the implementation with the specification.
+ * Sets up mutation testing of the optimised implementation. A mutant is a copy of the implementation with one
+ * instruction changed, and a test kills the mutant by failing on it.
  *
- * @param byChains which test suite to use. If true, jqwik's action chains (random sequences of steps), as in
- *     {@code ImplementationTest}. If false, the runs of pagetwin's own search engine, as in {@code ReferenceSearchTest}
+ * <p>This class supplies two kinds of test, which both compare the implementation with the specification:
+ * <ul>
+ *   <li>the random runs of {@code ReferenceSearchTest}, with one group of tests for each part of that suite;
+ *   <li>replays of the seeded bugs, which are the known bugs that we keep in order to test pagetwin.
+ * </ul>
+ *
+ * <p>{@link ChainsTarget} mutates the same code, but uses the jqwik tests.
  */
-record ImplTarget(boolean byChains) implements MutationTarget {
-    /** The number of chains, which is jqwik's default number of tries for a property. */
-    private static final int TRIES = 1_000;
-
+final class ImplTarget implements MutationTarget {
     @Override
     public String packageName() {
         return Kernel.class.getPackageName();
@@ -47,65 +41,23 @@ record ImplTarget(boolean byChains) implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        if (byChains) {
-            // A design is a variant of the implementation that has its own code for saving tags.
-            return List.of(
-                    chains("the reference's chains", ImplementationChains.ofReference(), TRIES),
-                    chains(
-                            "the other designs' chains",
-                            ImplementationChains.ofOtherDesigns(),
-                            ImplementationChains.TRIES_OF_OTHER_DESIGNS));
-        }
         List<Group> groups = new ArrayList<>();
         for (SuitePart part : SuitePart.values()) {
-            groups.add(engineRuns(part.text(), part.runs(SuitePart.SEED)));
+            groups.add(randomRunsOf(part));
         }
-        // A mutant gets only a sample of the tests of each group above, but all tests of this last group.
-        List<Test> replays = SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList();
-        groups.add(new Group("seeded bugs", replays, /* isSampled= */ false));
+        groups.add(seededBugReplays());
         return groups;
     }
 
-    /** Returns a group of {@code tries} tests. Each test runs one chain, with the test's number as the random seed. */
-    private static Group chains(String name, Arbitrary<ActionChain<Twin>> property, int tries) {
-        RandomGenerator<ActionChain<Twin>> chains = property.generator(tries);
-        List<Test> tests = IntStream.range(0, tries)
-                .<Test>mapToObj(number ->
-                        () -> findFailure(chains.next(RandomNumbers.of(number)).value()))
-                .toList();
-        return new Group(name, tests);
-    }
-
-    /** Runs a chain, and returns where it failed, or null if it passed. */
-    private static @Nullable String findFailure(ActionChain<Twin> chain) {
-        try {
-            chain.run();
-            return null;
-        } catch (AssertionError e) {
-            return "action " + chain.transformations().size();
+    private static Group randomRunsOf(SuitePart part) {
+        List<Test> tests = new ArrayList<>();
+        for (PlannedRun plan : part.runs(SuitePart.SEED)) {
+            tests.add(() -> findFailure(plan));
         }
+        return new Group(/* name= */ part.text(), tests);
     }
 
-    /**
-     * Returns a test that replays the saved counterexample of a seeded bug, which is a bug that we have planted on
-     * purpose. The test passes, and returns null, if the bug still has its recorded effect. If a mutant changes that
-     * effect, the test fails, and returns the bug's id.
-     */
-    private static Test replayOf(SeededBug bug) {
-        Counterexample cex = CexFiles.read(bug.file()).counterexample();
-        return () -> {
-            boolean hasRecordedEffect = new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference());
-            return hasRecordedEffect ? null : bug.id();
-        };
-    }
-
-    /** Returns a group with one test for each planned run of pagetwin's search engine. */
-    private static Group engineRuns(String name, List<PlannedRun> plans) {
-        return new Group(
-                name, plans.stream().<Test>map(plan -> () -> findFailure(plan)).toList());
-    }
-
-    /** Boots the plan's machine and runs the plan. Returns the failing step and the machine's name, or null. */
+    /** Runs the plan on both models. Returns the failing step and the name of the machine, or null if it passes. */
     private static @Nullable String findFailure(PlannedRun plan) {
         LiveRun run = new LiveRun(plan.boot(RunObserver.NONE)).limitedTo(plan.maxSteps());
         // The plan's script chooses the steps and takes them. The invariants are checked only when the states of the
@@ -114,5 +66,27 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         return run.hasFailed()
                 ? "step " + run.ops().size() + " in " + plan.preset().name()
                 : null;
+    }
+
+    /**
+     * One test for each seeded bug. A mutant gets all these tests, whereas it gets only a sample of the random runs.
+     */
+    private static Group seededBugReplays() {
+        List<Test> tests = new ArrayList<>();
+        for (SeededBug bug : SeededBugs.ALL) {
+            Counterexample counterexample = CexFiles.read(bug.file()).counterexample();
+            tests.add(() -> findChangedEffect(bug, counterexample));
+        }
+        return new Group("seeded bugs", tests, /* isSampled= */ false);
+    }
+
+    /**
+     * Replays the saved steps that show a bug. Returns null if the bug still has the effect that was saved with them.
+     * If the mutant has changed that effect, returns the bug's id.
+     */
+    private static @Nullable String findChangedEffect(SeededBug bug, Counterexample counterexample) {
+        Replay replay = new Replay(Run::of);
+        boolean hasSameEffect = replay.reproducesWithHarm(counterexample, bug.design(), Designs.reference());
+        return hasSameEffect ? null : bug.id();
     }
 }

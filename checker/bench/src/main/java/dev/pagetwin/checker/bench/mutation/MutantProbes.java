@@ -14,8 +14,10 @@ import java.util.BitSet;
  * </ul>
  */
 public final class MutantProbes {
-    // Both arrays are indexed by the mutant's number.
+    /** For each mutant's number: whether the instruction that it changes has run. */
     private static boolean[] reached = {};
+
+    /** For each mutant's number: whether the changed instruction might have given another result. */
     private static boolean[] differing = {};
 
     // What remains of the two parts of the cost limit. A negative value means that the limit is exceeded.
@@ -107,9 +109,9 @@ public final class MutantProbes {
         recordHit(mutant, left == right);
     }
 
-    /** For a mutant that returns the constant {@code right} where the original code returns {@code left}. */
-    public static void differsIfUnequal(int left, int right, int mutant) {
-        recordHit(mutant, left != right);
+    /** For a mutant that returns a constant in place of the original result. */
+    public static void differsIfUnequal(int originalResult, int mutantResult, int mutant) {
+        recordHit(mutant, originalResult != mutantResult);
     }
 
     /** For a mutant that returns null where the original code returns {@code value}. */

@@ -2,11 +2,8 @@ package dev.pagetwin.checker.bench.mutation;
 
 import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,54 +16,40 @@ import org.jacoco.core.analysis.IBundleCoverage;
 
 /**
  * Runs a mutation analysis inside one JVM. A mutant is the code under test with one instruction changed, and a test
- * that fails on it kills it. There are two phases:
+ * that fails on it kills it. Running every test on every mutant would take too long, so there are two phases:
  * <ol>
- *   <li>{@link #recordTests} runs every test once on the original code, with probes (inserted calls of
- *       {@link MutantProbes}). The probes record in which tests each mutant would behave differently.
- *   <li>{@link #testMutants} swaps in each mutant's class in turn, and runs those tests until one fails.
+ *   <li>{@link #recordTests} runs every test once on the original code, and notes which mutants could affect it. For
+ *       example, a mutant that turns {@code a < b} into {@code a <= b} affects only tests that get there with
+ *       {@code a == b}.
+ *   <li>{@link #testMutants} loads each mutant in turn, and runs the tests that it could affect, until one fails.
  * </ol>
+ *
+ * <p>Both phases insert <em>probes</em> into the bytecode, which are calls of {@link MutantProbes}. Mutant probes take
+ * the notes of the first phase. Cost probes count calls, loop iterations and allocations, to stop an endless loop.
  */
 final class MutationAnalysis {
     private final Mutants mutants;
-    private final Consumer<Map<String, byte[]>> redefine;
+    private final Consumer<Map<String, byte[]>> classReplacer;
 
-    /** The groups of tests, such as the parts of a test suite, with what the probes have recorded for each test. */
+    /** The groups of tests, such as the parts of a test suite, with the notes of the first phase. */
     private final List<RecordedGroup> groups = new ArrayList<>();
 
-    /** @param redefine replaces the code of loaded classes; its argument maps class names to new class files */
-    MutationAnalysis(Mutants mutants, Consumer<Map<String, byte[]>> redefine) {
+    /** @param classReplacer replaces the code of loaded classes; its argument maps class names to new class files */
+    MutationAnalysis(Mutants mutants, Consumer<Map<String, byte[]>> classReplacer) {
         this.mutants = mutants;
-        this.redefine = redefine;
+        this.classReplacer = classReplacer;
     }
 
-    /**
-     * Runs each test on the original code, and returns the line and branch coverage.
-     *
-     * <p>Every mutant gets a probe, even if only a sample of the mutants is tested later. That way, the result for one
-     * mutant does not depend on which others are in the sample.
-     */
+    /** Runs each test on the original code, and returns the line and branch coverage. */
     IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> testGroups, Consumer<String> progress)
             throws IOException, ClassNotFoundException {
         CodeCoverage coverage = new CodeCoverage();
-        Map<String, byte[]> probed = new HashMap<>();
-        for (String name : mutants.classNames()) {
-            byte[] withProbes = ProbeWriter.instrument(mutants.originalClassFile(name), mutants.ofClass(name));
-            probed.put(name, coverage.instrument(name, withProbes));
-        }
-        MutantProbes.startRecording(mutants.all().size());
-        MutantProbes.limitTo(MutantProbes.Cost.UNLIMITED);
-        redefine.accept(probed);
+        loadWithAllProbes(coverage);
         for (MutationTarget.Group group : testGroups.get()) {
             progress.accept("recording the " + group.tests().size() + " tests of " + group.name());
-            List<RecordedTest> recorded = new ArrayList<>();
-            for (MutationTarget.Test test : group.tests()) {
-                String testName = group.name() + " #" + recorded.size();
-                recorded.add(
-                        RecordedTest.runAndRecord(testName, test, mutants.all().size()));
-            }
-            groups.add(new RecordedGroup(recorded, group.isSampled()));
+            groups.add(recordGroup(group));
         }
-        restore(mutants.classNames());
+        loadOriginals(mutants.classNames());
         // Initialise all classes now. A static initialiser that ran under a mutant could leave wrong constants.
         for (String name : mutants.classNames()) {
             Class.forName(name);
@@ -74,38 +57,85 @@ final class MutationAnalysis {
         return coverage.result();
     }
 
-    /** Tests the chosen mutants, class by class. {@code maxRuns} limits a mutant's tests from each sampled group. */
-    void testMutants(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> results) {
+    /**
+     * Loads the original code with both kinds of probe, and with the measurement of coverage. Even the mutants that
+     * will not be tested get a probe, so that the result for one mutant does not depend on which others are chosen.
+     */
+    private void loadWithAllProbes(CodeCoverage coverage) throws IOException {
+        Map<String, byte[]> classFiles = new HashMap<>();
+        for (String name : mutants.classNames()) {
+            byte[] withProbes = ProbeWriter.instrument(mutants.originalClassFile(name), mutants.ofClass(name));
+            classFiles.put(name, coverage.instrument(name, withProbes));
+        }
+        MutantProbes.startRecording(mutants.all().size());
+        MutantProbes.limitTo(MutantProbes.Cost.UNLIMITED);
+        classReplacer.accept(classFiles);
+    }
+
+    private RecordedGroup recordGroup(MutationTarget.Group group) {
+        int mutantCount = mutants.all().size();
+        List<RecordedTest> recorded = new ArrayList<>();
+        for (MutationTarget.Test test : group.tests()) {
+            String testName = group.name() + " #" + recorded.size();
+            recorded.add(RecordedTest.runAndRecord(testName, test, mutantCount));
+        }
+        return new RecordedGroup(recorded, group.isSampled());
+    }
+
+    /**
+     * Tests the chosen mutants, class by class, and passes each result to {@code listener}.
+     *
+     * @param maxRuns how many tests a mutant gets from one group. A group may be exempt from this limit
+     */
+    void testMutants(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> listener) {
         Map<String, List<Mutant>> byClass =
                 chosen.stream().collect(Collectors.groupingBy(Mutant::className, TreeMap::new, Collectors.toList()));
         byClass.forEach((className, mutantsOfClass) -> {
             Set<RecordedTest> failedTests = new LinkedHashSet<>();
             for (Mutant mutant : mutantsOfClass) {
-                results.accept(testMutant(mutant, testsFor(mutant, maxRuns), failedTests));
+                List<RecordedTest> tests = testsFor(mutant, maxRuns);
+                listener.accept(tests.isEmpty() ? resultWithoutTests(mutant) : testMutant(mutant, tests, failedTests));
             }
-            restore(List.of(className));
-            // The original code is back, so the tests that failed on a mutant must pass again. If one still fails, a
-            // mutant has corrupted static state, which would make all later results invalid.
-            for (RecordedTest test : failedTests) {
-                RecordedTest.requirePass("after the mutants of " + className + ", " + test.name(), test.test());
-            }
+            loadOriginals(List.of(className));
+            requirePassAgain(failedTests, className);
         });
     }
 
-    /** Runs tests on one mutant until one fails, and adds that test to {@code failedTests}. */
-    private MutantResult testMutant(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
-        if (tests.isEmpty()) {
-            // The mutant differs in no test. Either no test reaches its instruction, or the change has no effect there.
-            boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
-            Status status = isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN;
-            return new MutantResult(mutant, status, /* runs= */ 0, /* evidence= */ "");
+    /**
+     * The tests that a mutant could affect: the first of each group, then the second of each group, and so on. If a
+     * group can kill the mutant at all, one of its first tests usually does, so this order finds a kill soon.
+     */
+    private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
+        List<List<RecordedTest>> testsByGroup =
+                groups.stream().map(group -> group.testsFor(mutant, maxRuns)).toList();
+        int longest = testsByGroup.stream().mapToInt(List::size).max().orElse(0);
+        List<RecordedTest> tests = new ArrayList<>();
+        for (int position = 0; position < longest; position++) {
+            for (List<RecordedTest> testsOfGroup : testsByGroup) {
+                if (position < testsOfGroup.size()) {
+                    tests.add(testsOfGroup.get(position));
+                }
+            }
         }
-        redefine.accept(Map.of(mutant.className(), withCostProbes(mutants.mutatedClassFile(mutant))));
+        return tests;
+    }
+
+    /** For a mutant that affects no test: either no test reaches its instruction, or the change has no effect there. */
+    private MutantResult resultWithoutTests(Mutant mutant) {
+        boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
+        Status status = isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN;
+        return new MutantResult(mutant, status, /* runs= */ 0, /* evidence= */ "");
+    }
+
+    /** Loads a mutant, and runs the tests until one fails. Adds that test to {@code failedTests}. */
+    private MutantResult testMutant(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
+        classReplacer.accept(Map.of(mutant.className(), withCostProbes(mutants.mutatedClassFile(mutant))));
         int runs = 0;
         for (RecordedTest test : tests) {
             runs++;
             MutantResult result = test.runOnMutant(mutant, runs);
-            if (!result.status().isSurvivor()) {
+            boolean hasFailed = !result.status().isSurvivor();
+            if (hasFailed) {
                 failedTests.add(test);
                 return result;
             }
@@ -114,33 +144,24 @@ final class MutationAnalysis {
     }
 
     /**
-     * Returns the tests to run on a mutant, taking one from each group in turn. If a group can kill the mutant at all,
-     * one of its first tests usually does. So this order finds a kill sooner than finishing one group before the next.
+     * Once the original code is back, the tests that failed on its mutants must pass again. If one still fails, a
+     * mutant has corrupted static state, which would make all later results invalid.
      */
-    private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
-        Deque<Iterator<RecordedTest>> turns = new ArrayDeque<>();
-        groups.forEach(group -> turns.add(group.testsFor(mutant, maxRuns).iterator()));
-        List<RecordedTest> tests = new ArrayList<>();
-        while (!turns.isEmpty()) {
-            Iterator<RecordedTest> group = turns.remove();
-            if (group.hasNext()) {
-                tests.add(group.next());
-                turns.add(group);
-            }
+    private static void requirePassAgain(Set<RecordedTest> failedTests, String className) {
+        for (RecordedTest recorded : failedTests) {
+            RecordedTest.requirePass("after the mutants of " + className + ", " + recorded.name(), recorded.test());
         }
-        return tests;
     }
 
     /**
-     * Puts back the original code of these classes. The code still gets the probes that stop an endless loop, because a
-     * mutant in another class can make even the original code loop for ever.
+     * Puts back the original code of these classes. The code keeps its cost probes, because a mutant in another class
+     * can make even the original code loop for ever.
      */
-    private void restore(List<String> classNames) {
-        redefine.accept(classNames.stream()
+    private void loadOriginals(List<String> classNames) {
+        classReplacer.accept(classNames.stream()
                 .collect(Collectors.toMap(name -> name, name -> withCostProbes(mutants.originalClassFile(name)))));
     }
 
-    /** Adds only the probes that count calls, loop iterations and allocations, and so stop an endless loop. */
     private static byte[] withCostProbes(byte[] classFile) {
         return ProbeWriter.instrument(classFile, /* mutants= */ List.of());
     }

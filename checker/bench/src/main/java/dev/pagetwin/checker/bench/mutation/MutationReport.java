@@ -20,9 +20,12 @@ import org.jacoco.core.analysis.ISourceFileCoverage;
  * lines that no test covers, the survivors, and a table with the coverage and the share of killed mutants in each
  * package.
  *
- * <p>The table counts three kinds of survivor. "Not run" means that no test reaches the changed instruction. "No
- * difference" means that the change never affects the instruction's result. "Survived" means that it may, but the tests
- * pass anyway.
+ * <p>The table counts three kinds of survivor:
+ * <ul>
+ *   <li>"not run": no test reaches the changed instruction;
+ *   <li>"no difference": tests reach it, but it always gives the same result as the original instruction;
+ *   <li>"survived": it may give another result, but the tests pass anyway.
+ * </ul>
  *
  * @param crashCountsAsKill whether a mutant that crashes counts as killed; if not, the score ignores it. A mutant
  *     crashes if it throws an exception or runs away, for example in an endless loop

@@ -32,7 +32,7 @@ public final class MutationRun implements Callable<Integer> {
     @Parameters(paramLabel = "TARGET")
     private String targetName;
 
-    /** How many mutants to judge, chosen at random. */
+    /** How many mutants to test, chosen at random. */
     @Option(names = "--sample")
     private int sample = Integer.MAX_VALUE;
 
@@ -88,8 +88,8 @@ public final class MutationRun implements Callable<Integer> {
 
     private MutationTarget target() {
         return switch (targetName) {
-            case "impl" -> new ImplTarget(/* byChains= */ false);
-            case "chains" -> new ImplTarget(/* byChains= */ true);
+            case "impl" -> new ImplTarget();
+            case "chains" -> new ChainsTarget();
             case "spec" -> new SpecTarget();
             default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl, chains or spec");
         };
@@ -123,7 +123,7 @@ public final class MutationRun implements Callable<Integer> {
     }
 
     /**
-     * The mutants to judge: a random sample from the packages and classes of {@code --only}, in their original order.
+     * The mutants to test: a random sample from the packages and classes of {@code --only}, in their original order.
      */
     private List<Mutant> chooseMutants(List<Mutant> mutants) {
         for (String name : only) {

@@ -24,41 +24,56 @@ import org.pitest.bytecode.analysis.ClassTree;
  * </ul>
  */
 final class ProbeWriter {
+    /** The methods of {@link MutantProbes} that a probe can call. */
+    private enum ProbeMethod {
+        WORK("work", "()V"),
+        ALLOCATE("allocate", "(I)V"),
+        DIFFERS("differs", "(I)V"),
+        DIFFERS_IF_EQUAL("differsIfEqual", "(III)V"),
+        DIFFERS_IF_UNEQUAL("differsIfUnequal", "(III)V"),
+        DIFFERS_IF_NOT_NULL("differsIfNotNull", "(Ljava/lang/Object;I)V");
+
+        private final String methodName;
+        private final String descriptor;
+
+        ProbeMethod(String methodName, String descriptor) {
+            this.methodName = methodName;
+            this.descriptor = descriptor;
+        }
+
+        MethodInsnNode callInstruction() {
+            String owner = Type.getInternalName(MutantProbes.class);
+            return new MethodInsnNode(Opcodes.INVOKESTATIC, owner, methodName, descriptor);
+        }
+    }
+
+    /** A probe that is to be inserted before one instruction of a method. */
+    private record Insertion(InsnList methodBody, AbstractInsnNode instruction, InsnList probe) {
+        void apply() {
+            methodBody.insertBefore(instruction, probe);
+        }
+    }
+
     private ProbeWriter() {}
 
     /** Returns the class file with cost probes, and with a mutant probe for each of these mutants. */
     static byte[] instrument(byte[] bytes, List<Mutant> mutants) {
         ClassTree tree = ClassTree.fromBytes(bytes);
-        // A probe shifts the indices of later instructions, so the edits are collected first and applied at the end.
-        List<Runnable> edits = new ArrayList<>();
+        // A probe shifts the indices of later instructions, so find all places first, and insert the probes at the end.
+        List<Insertion> insertions = new ArrayList<>();
         for (Mutant mutant : mutants) {
-            InsnList code = tree.method(mutant.details().getId().getLocation())
+            InsnList body = tree.method(mutant.details().getId().getLocation())
                     .orElseThrow()
                     .rawNode()
                     .instructions;
-            AbstractInsnNode site = code.get(mutant.details().getInstructionIndex());
-            edits.add(() -> code.insertBefore(site, mutantProbe(mutant, site.getOpcode())));
+            AbstractInsnNode original = body.get(mutant.details().getInstructionIndex());
+            insertions.add(new Insertion(body, original, mutantProbe(mutant, original.getOpcode())));
         }
         for (MethodNode method : tree.rawNode().methods) {
-            addCostProbeEdits(method, edits);
+            insertions.addAll(costProbes(method));
         }
-        edits.forEach(Runnable::run);
+        insertions.forEach(Insertion::apply);
         return toClassFile(tree);
-    }
-
-    private static void addCostProbeEdits(MethodNode method, List<Runnable> edits) {
-        InsnList code = method.instructions;
-        for (AbstractInsnNode site : code) {
-            // Method entries count too, since an endless loop may be in a caller that has no probes.
-            // Constructors get no entry probe, so that the coverage tool JaCoCo still ignores the empty ones.
-            boolean entersMethod = site == code.getFirst() && !method.name.equals("<init>");
-            boolean jumpsBackward = site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump);
-            if (entersMethod || jumpsBackward) {
-                edits.add(() -> code.insertBefore(site, probeCall("work", /* parameterTypes= */ "")));
-            } else if (allocatesArray(site)) {
-                edits.add(() -> code.insertBefore(site, probeCall("allocate", /* parameterTypes= */ "I", Opcodes.DUP)));
-            }
-        }
     }
 
     static byte[] toClassFile(ClassTree tree) {
@@ -67,71 +82,88 @@ final class ProbeWriter {
         return writer.toByteArray();
     }
 
-    /** Whether the instruction makes an array whose length is on top of the stack. */
-    private static boolean allocatesArray(AbstractInsnNode site) {
-        if (site instanceof MethodInsnNode call) {
-            // "I)" in the descriptor means that the last parameter is an int, which is the new length.
-            return call.owner.equals("java/util/Arrays") && call.name.equals("copyOf") && call.desc.contains("I)");
-        }
-        return site.getOpcode() == Opcodes.NEWARRAY || site.getOpcode() == Opcodes.ANEWARRAY;
-    }
-
-    /** Builds the probe of a mutant: push the operands, push the mutant's number, and call the probe method. */
-    private static InsnList mutantProbe(Mutant mutant, int opcode) {
-        InsnList code = probeWithoutMutantNumber(mutant.details().getMutator(), opcode);
-        AbstractInsnNode call = code.getLast();
-        code.insertBefore(call, new LdcInsnNode(mutant.number()));
-        return code;
-    }
-
-    /**
-     * Returns code that copies the instruction's operands, and calls the probe method that suits the kind of mutation.
-     * The last parameter of each probe method is the mutant's number, which this code does not push yet. For example,
-     * {@code DUP, ICONST_0} prepares the call {@code differsIfEqual(operand, 0, mutantNumber)}.
-     *
-     * <p>A boundary mutant, such as {@code <=} for {@code <}, differs only if the operands are equal. A mutant that
-     * returns a constant differs only if the original returns something else. Any other mutant is assumed to differ
-     * whenever it is reached.
-     *
-     * @param mutator the name that the mutation library PIT gives to the kind of mutation
-     * @param opcode the original instruction
-     */
-    private static InsnList probeWithoutMutantNumber(String mutator, int opcode) {
-        if (mutator.contains("Boundary")) {
-            // The jumps from IF_ICMPEQ on compare two ints. The jumps with lower opcodes compare one int with zero.
-            boolean hasTwoOperands = opcode >= Opcodes.IF_ICMPEQ;
-            return hasTwoOperands
-                    ? probeCall("differsIfEqual", "III", Opcodes.DUP2)
-                    : probeCall("differsIfEqual", "III", Opcodes.DUP, Opcodes.ICONST_0);
-        }
-        if (mutator.contains("NullReturn")) {
-            return probeCall("differsIfNotNull", "Ljava/lang/Object;I", Opcodes.DUP);
-        }
-        return switch (opcode) {
-            case Opcodes.IRETURN -> {
-                int pushMutantResult = mutator.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0;
-                yield probeCall("differsIfUnequal", "III", Opcodes.DUP, pushMutantResult);
+    private static List<Insertion> costProbes(MethodNode method) {
+        InsnList body = method.instructions;
+        // A constructor gets no probe at its start. The coverage tool JaCoCo ignores an empty constructor, and a probe
+        // would make it count.
+        boolean isConstructor = method.name.equals("<init>");
+        List<Insertion> insertions = new ArrayList<>();
+        for (AbstractInsnNode instruction : body) {
+            // Count calls as well as loop iterations, since an endless loop may be in a caller that has no probes.
+            boolean startsMethod = instruction == body.getFirst() && !isConstructor;
+            boolean repeatsLoop =
+                    instruction instanceof JumpInsnNode jump && body.indexOf(jump.label) < body.indexOf(jump);
+            if (startsMethod || repeatsLoop) {
+                insertions.add(new Insertion(body, instruction, workProbe()));
+            } else if (allocatesArray(instruction)) {
+                insertions.add(new Insertion(body, instruction, allocationProbe()));
             }
-            // The mutant returns 0L. The probe method takes ints, so pass it Long.compare(result, 0L) and 0.
-            case Opcodes.LRETURN ->
-                probeCall("differsIfUnequal", "III", Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0);
-            default -> probeCall("differs", "I");
-        };
+        }
+        return insertions;
+    }
+
+    /** Whether the instruction makes an array whose length is on top of the stack. */
+    private static boolean allocatesArray(AbstractInsnNode instruction) {
+        if (instruction instanceof MethodInsnNode call) {
+            boolean lastParameterIsInt = call.desc.contains("I)");
+            return call.owner.equals("java/util/Arrays") && call.name.equals("copyOf") && lastParameterIsInt;
+        }
+        return instruction.getOpcode() == Opcodes.NEWARRAY || instruction.getOpcode() == Opcodes.ANEWARRAY;
+    }
+
+    private static InsnList workProbe() {
+        InsnList probe = new InsnList();
+        probe.add(ProbeMethod.WORK.callInstruction());
+        return probe;
+    }
+
+    private static InsnList allocationProbe() {
+        InsnList probe = new InsnList();
+        probe.add(new InsnNode(Opcodes.DUP)); // copies the array's length
+        probe.add(ProbeMethod.ALLOCATE.callInstruction());
+        return probe;
+    }
+
+    /** Chooses the probe that suits the kind of mutant. {@code opcode} is that of the original instruction. */
+    private static InsnList mutantProbe(Mutant mutant, int opcode) {
+        // The kind has a name from the mutation library PIT, such as "...ConditionalsBoundaryMutator".
+        String kind = mutant.details().getMutator();
+        if (kind.contains("Boundary")) {
+            // The mutant has <= for <, or the like. That matters only if the two sides are equal.
+            boolean comparesTwoInts = opcode >= Opcodes.IF_ICMPEQ;
+            return comparesTwoInts
+                    ? call(ProbeMethod.DIFFERS_IF_EQUAL, mutant, Opcodes.DUP2) // (left, right)
+                    : call(ProbeMethod.DIFFERS_IF_EQUAL, mutant, Opcodes.DUP, Opcodes.ICONST_0); // (left, 0)
+        }
+        if (kind.contains("NullReturn")) {
+            // The mutant returns null. Pass the original result.
+            return call(ProbeMethod.DIFFERS_IF_NOT_NULL, mutant, Opcodes.DUP);
+        }
+        if (opcode == Opcodes.IRETURN) {
+            // The mutant returns true (1), or else false or 0. Pass the original result and that constant.
+            int pushConstant = kind.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0;
+            return call(ProbeMethod.DIFFERS_IF_UNEQUAL, mutant, Opcodes.DUP, pushConstant);
+        }
+        if (opcode == Opcodes.LRETURN) {
+            // The mutant returns 0L. The probe takes ints, so pass Long.compare(original result, 0L) and 0.
+            int[] pushArguments = {Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0};
+            return call(ProbeMethod.DIFFERS_IF_UNEQUAL, mutant, pushArguments);
+        }
+        // Assume that any other mutant behaves differently whenever it is reached.
+        return call(ProbeMethod.DIFFERS, mutant);
     }
 
     /**
-     * The code that calls a static void method of {@link MutantProbes}.
-     *
-     * @param parameterTypes the method's parameters as in a JVM descriptor, such as "III" for three ints
-     * @param pushArguments the opcodes that push the arguments
+     * The code that runs the opcodes {@code pushArguments}, pushes the mutant's number, and calls the method. For
+     * example, {@code DUP, ICONST_0} gives the call {@code method(topOfStack, 0, mutantNumber)}.
      */
-    private static InsnList probeCall(String name, String parameterTypes, int... pushArguments) {
-        InsnList code = new InsnList();
+    private static InsnList call(ProbeMethod method, Mutant mutant, int... pushArguments) {
+        InsnList probe = new InsnList();
         for (int opcode : pushArguments) {
-            code.add(new InsnNode(opcode));
+            probe.add(new InsnNode(opcode));
         }
-        code.add(new MethodInsnNode(
-                Opcodes.INVOKESTATIC, Type.getInternalName(MutantProbes.class), name, "(" + parameterTypes + ")V"));
-        return code;
+        probe.add(new LdcInsnNode(mutant.number()));
+        probe.add(method.callInstruction());
+        return probe;
     }
 }

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.Page;
 import java.util.ArrayList;
@@ -27,21 +28,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * counts as caught (killed) only if it violates an invariant: no implementation runs, and no recorded result is
  * compared.
  *
- * <p>A test begins with some fixed steps, and continues with random steps. The random steps are drawn from those that
- * the mutant allows, so a mutant that weakens the precondition of an operation is noticed too. There are two groups:
- * <ul>
- *   <li>"seeded bugs": the fixed steps are the counterexample of a bug that was planted in the implementation.
- *   <li>"presets": there are no fixed steps. A preset is a size of the model, with the operations that may run in it.
- * </ul>
+ * <p>A test takes some fixed steps, and then random steps, and checks the invariants after each. The random steps are
+ * drawn from those that the mutant allows. So if a mutant weakens a precondition, the forbidden step is tried too.
  */
 final class SpecTarget implements MutationTarget {
-    private static final int RUNS_PER_PRESET = 12;
-    private static final int RUNS_PER_SEEDED_BUG = 4;
+    private static final int TESTS_PER_PRESET = 12;
+    private static final int TESTS_PER_SEEDED_BUG = 4;
+
     /** The classes outside the package of {@link Page} that hold the state or compute values from it. */
     private static final List<String> STATE_AND_QUERIES = Stream.of(
                     Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class)
             .map(Class::getName)
             .toList();
+
+    /**
+     * How a test begins.
+     *
+     * @param preset the size of the model, and the operations that may run in it
+     * @param fixedSteps the steps that come before the random steps
+     */
+    private record Start(Preset preset, List<Op> fixedSteps) {}
 
     @Override
     public String packageName() {
@@ -71,48 +77,51 @@ final class SpecTarget implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        // Despite its name, a SeededBugRun is just a preset and a list of fixed steps.
-        List<SeededBugRun> emptyStarts = Presets.forRandomTests().stream()
-                .map(preset -> new SeededBugRun(preset, /* ops= */ List.of()))
+        List<Start> fromBoot = Presets.forRandomTests().stream()
+                .map(preset -> new Start(preset, /* fixedSteps= */ List.of()))
                 .toList();
-        List<SeededBugRun> counterexampleStarts = SeededBugRun.committed();
+        // A seeded bug is a known bug of the implementation. These tests begin with the steps that show such a bug.
+        List<Start> fromSeededBugs = SeededBugRun.committed().stream()
+                .map(bugRun -> new Start(bugRun.preset(), bugRun.ops()))
+                .toList();
         return List.of(
-                group("seeded bugs", counterexampleStarts, RUNS_PER_SEEDED_BUG),
-                group("presets", emptyStarts, RUNS_PER_PRESET));
+                group("seeded bugs", fromSeededBugs, TESTS_PER_SEEDED_BUG),
+                group("presets", fromBoot, TESTS_PER_PRESET));
     }
 
-    /**
-     * Makes {@code runsPerStart} tests from each start (a preset and its fixed steps), with different random seeds.
-     * Large presets are skipped, since checking the invariants takes time quadratic in the size of the model.
-     */
-    private static Group group(String name, List<SeededBugRun> starts, int runsPerStart) {
+    /** Makes several tests from each start, which differ in their random steps. */
+    private static Group group(String name, List<Start> starts, int testsPerStart) {
         List<Test> tests = new ArrayList<>();
-        for (SeededBugRun start : starts) {
-            if (!ModelSize.isLarge(start.preset().bounds())) {
-                for (int run = 0; run < runsPerStart; run++) {
-                    long seed = tests.size();
-                    tests.add(() -> findViolation(start, seed));
-                }
+        for (Start start : starts) {
+            // Checking the invariants takes time quadratic in the size of the model, so skip large models.
+            if (ModelSize.isLarge(start.preset().bounds())) {
+                continue;
+            }
+            for (int i = 0; i < testsPerStart; i++) {
+                long randomSeed = tests.size();
+                tests.add(() -> findViolation(start, randomSeed));
             }
         }
         return new Group(name, tests);
     }
 
-    /** Runs one test, and returns the first violation of an invariant, or null. */
-    private static @Nullable String findViolation(SeededBugRun start, long seed) {
-        // Each run needs a new generator, since a generator caches operations, which an earlier mutant may have built.
-        Generator.RandomRun random = new Generator(start.preset()).randomRun(seed);
-        Oracle oracle = new Oracle();
-        Machine machine = Machine.boot(start.preset().bounds());
-        for (int step = 0; step < start.ops().size() + random.length(); step++) {
-            Op op = step < start.ops().size() ? start.ops().get(step) : random.next(machine);
+    /** Runs one test. Describes the first step that breaks an invariant, or returns null if no step does. */
+    private static @Nullable String findViolation(Start start, long randomSeed) {
+        Preset preset = start.preset();
+        List<Op> fixedSteps = start.fixedSteps();
+        // Each test needs a new generator, since a generator caches operations, which an earlier mutant may have built.
+        Generator.RandomRun randomSteps = new Generator(preset).randomRun(randomSeed);
+        Oracle invariants = new Oracle();
+        Machine machine = Machine.boot(preset.bounds());
+        for (int step = 0; step < fixedSteps.size() + randomSteps.length(); step++) {
+            Op op = step < fixedSteps.size() ? fixedSteps.get(step) : randomSteps.next(machine);
             Outcome outcome = op.apply(machine);
-            // Collect the names of the violated invariants: those about the new state, then those about the step.
-            List<String> broken = oracle.brokenStateInvariants(outcome.machine());
-            broken.addAll(oracle.brokenStepInvariants(new TakenStep(machine, op, outcome)));
-            if (!broken.isEmpty()) {
-                return Ops.kindOf(op) + ", step " + (step + 1) + " in "
-                        + start.preset().name() + ", breaks " + String.join(", ", broken);
+            // Some invariants are about the new state, and others about the step that has led to it.
+            List<String> brokenNames = invariants.brokenStateInvariants(outcome.machine());
+            brokenNames.addAll(invariants.brokenStepInvariants(new TakenStep(machine, op, outcome)));
+            if (!brokenNames.isEmpty()) {
+                return Ops.kindOf(op) + ", step " + (step + 1) + " in " + preset.name() + ", breaks "
+                        + String.join(", ", brokenNames);
             }
             machine = outcome.machine();
         }

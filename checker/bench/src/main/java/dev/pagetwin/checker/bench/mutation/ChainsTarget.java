@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.bench.mutation;
+
+import dev.pagetwin.checker.jqwik.ImplementationChains;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.Kernel;
+import java.util.ArrayList;
+import java.util.List;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.state.ActionChain;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Sets up mutation testing of the optimised implementation, with the tests of {@code ImplementationTest}. A mutant is a
+ * copy of the implementation with one instruction changed, and a test kills the mutant by failing on it.
+ *
+ * <p>Each test is one jqwik chain: a random sequence of steps that runs on a {@link Twin}, which compares the
+ * implementation with the specification.
+ */
+final class ChainsTarget implements MutationTarget {
+    /** How many chains jqwik tries for a property by default. */
+    private static final int DEFAULT_TRIES = 1_000;
+
+    @Override
+    public String packageName() {
+        return Kernel.class.getPackageName();
+    }
+
+    @Override
+    public boolean crashCountsAsKill() {
+        return true;
+    }
+
+    /** The "reference" is the normal implementation. The "other designs" are variants that save tags in other ways. */
+    @Override
+    public List<Group> groups() {
+        return List.of(
+                group("the reference's chains", ImplementationChains.ofReference(), DEFAULT_TRIES),
+                group(
+                        "the other designs' chains",
+                        ImplementationChains.ofOtherDesigns(),
+                        ImplementationChains.TRIES_OF_OTHER_DESIGNS));
+    }
+
+    private static Group group(String name, Arbitrary<ActionChain<Twin>> chains, int testCount) {
+        RandomGenerator<ActionChain<Twin>> generator = chains.generator(testCount);
+        List<Test> tests = new ArrayList<>();
+        for (int i = 0; i < testCount; i++) {
+            int seed = i;
+            tests.add(() -> findFailure(generator, seed));
+        }
+        return new Group(name, tests);
+    }
+
+    /** Generates a chain and runs it. Returns where it failed, or null if it passed. */
+    private static @Nullable String findFailure(RandomGenerator<ActionChain<Twin>> generator, int seed) {
+        ActionChain<Twin> chain = generator.next(RandomNumbers.of(seed)).value();
+        try {
+            chain.run();
+            return null;
+        } catch (AssertionError e) {
+            return "action " + chain.transformations().size();
+        }
+    }
+}
