@@ -20,6 +20,7 @@ import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
@@ -50,6 +51,9 @@ import picocli.CommandLine.Option;
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar"
         })
 final class CheckCommand extends Command {
+    /** The options that apply only to a search on a Spark cluster. */
+    private static final String[] CLUSTER_OPTIONS = {"--engine", "--master", "--shards", "--conf"};
+
     /** How long to search. */
     @ArgGroup
     private BudgetOptions budgetOptions = new BudgetOptions();
@@ -68,8 +72,9 @@ final class CheckCommand extends Command {
             description = "Search threads; results do not depend on them. Default: one per CPU.")
     private @Nullable Integer threads;
 
+    /** {@code --design} and {@code --classpath}. This object also compiles and loads the design that they name. */
     @Mixin
-    private DesignOptions designs = new DesignOptions();
+    private DesignOptions designOptions = new DesignOptions();
 
     @Option(
             names = "--watch",
@@ -97,8 +102,9 @@ final class CheckCommand extends Command {
 
     /** Whether the search runs in this JVM or on a Spark cluster. */
     @Mixin
-    private ShardOptions engine = new ShardOptions();
+    private ShardOptions clusterOptions = new ShardOptions();
 
+    /** The options for report files, such as {@code --html}. */
     @Mixin
     private Reports reports = new Reports();
 
@@ -106,53 +112,63 @@ final class CheckCommand extends Command {
     @Override
     public Integer call() {
         if (threads != null) {
-            rejectOptions(/* mode= */ "with --threads", "--engine", "--master", "--shards", "--conf");
+            rejectOptions("with --threads", CLUSTER_OPTIONS);
         }
-        if (watch) {
-            rejectOptions(/* mode= */ "with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
-            // These two calls throw if a preset is unknown or an output is not writable. Fail now rather than keep
-            // watching, since no edit of the design could correct such an error.
-            PresetSelection.expandNames("--preset", presets.names());
-            reports.checkWritable(out);
-            return new DesignWatch(this, designs, this::replayAndCheck, this::report).watchUntilStopped();
-        }
-        return report(context -> {
-            designs.compile(context.progress(), /* searched= */ directory -> {});
-            return check(designs, context);
-        });
+        return watch ? checkAtEachSave() : runAndReport(this::compileAndSearch);
     }
 
-    /** Runs the work, prints and writes its reports, and returns the exit code. */
-    private int report(Function<RunContext, RunResult> work) {
+    /** Runs the work, prints its result, writes the report files, and returns the exit code. */
+    private int runAndReport(Function<RunContext, RunResult> work) {
         return reports.run(this, budgetOptions.budget(), seedOptions.seed(), threads, out, work);
     }
 
+    private RunResult compileAndSearch(RunContext context) {
+        Consumer<Path> ignoreSourceDirectories = directory -> {};
+        designOptions.compile(context.progress(), ignoreSourceDirectories);
+        return search(designOptions, context);
+    }
+
+    /** Loads the design, and searches for a failure with random steps. */
+    private RunResult search(DesignOptions compiledDesign, RunContext context) {
+        try (@Nullable SearchCluster clusterOrNull = clusterOptions.connect()) {
+            // Null means the reference.
+            Design design = compiledDesign.loadIfSelected();
+            Compare strictness = comparison.of(design);
+            RandomCheck.Settings settings = new RandomCheck.Settings(
+                    presets.names(), counterexamples, verbose, compiledDesign.shipToCluster(clusterOrNull, strictness));
+            return new DesignTarget(design, strictness, settings, /* exhaustive= */ null).check(context);
+        }
+    }
+
+    /** Implements {@code --watch}, and returns the exit code. */
+    private int checkAtEachSave() {
+        rejectOptions("with --watch", "--bisect");
+        rejectOptions("with --watch", CLUSTER_OPTIONS);
+        // No edit of the design can correct these errors, so fail now rather than at each save.
+        requireKnownPresets();
+        reports.checkWritable(out);
+        return new DesignWatch(this, designOptions, this::replayThenSearch, this::runAndReport).watchUntilStopped();
+    }
+
+    private void requireKnownPresets() {
+        // This throws BadInput for an unknown name.
+        PresetSelection.expandNames("--preset", presets.names());
+    }
+
     /**
-     * With {@code --watch}, checks one saved version of the design. It first replays the failure of the previous
-     * version, and searches only if that replay now passes. The replay and the search load separate copies of the
-     * design, so that the reported code coverage is that of the search alone.
+     * Checks one saved version of the design. First replays the failure of the previous version, and searches only if
+     * that replay now passes.
      */
-    private RunResult replayAndCheck(
-            DesignOptions designOptions, @Nullable Counterexample lastFailure, RunContext context) {
+    private RunResult replayThenSearch(
+            DesignOptions compiledDesign, @Nullable Counterexample lastFailure, RunContext context) {
         if (lastFailure != null) {
-            Design design = designOptions.loadOrReference();
+            // The replay loads its own copy of the design, so that the reported code coverage is the search's alone.
+            Design design = compiledDesign.loadOrReference();
             RunResult stillFailing = LastFailure.replay(lastFailure, design, comparison.of(design), context);
             if (stillFailing != null) {
                 return stillFailing;
             }
         }
-        return check(designOptions, context);
-    }
-
-    private RunResult check(DesignOptions designOptions, RunContext context) {
-        // The cluster is null if the search runs in this JVM.
-        try (@Nullable SearchCluster cluster = engine.connect()) {
-            // Null means the reference.
-            Design design = designOptions.loadIfSelected();
-            Compare compare = comparison.of(design);
-            RandomCheck.Settings settings = new RandomCheck.Settings(
-                    presets.names(), counterexamples, verbose, designOptions.shipToCluster(cluster, compare));
-            return new DesignTarget(design, compare, settings, /* exhaustive= */ null).check(context);
-        }
+        return search(compiledDesign, context);
     }
 }

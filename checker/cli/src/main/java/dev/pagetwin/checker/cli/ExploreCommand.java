@@ -130,9 +130,10 @@ final class ExploreCommand extends Command {
     }
 
     private RunResult explore(@Nullable SeededBug seededBug, RunContext context) {
-        Design chosen = designs.loadOrReference();
-        Compare compare = comparison.of(chosen);
-        Design tested = seededBug == null ? chosen : seededBug.design();
+        Design selected = designs.loadOrReference();
+        Compare compare = comparison.of(selected);
+        // With --bug, --design is forbidden. The bug's implementation is then compared as strictly as the reference.
+        Design tested = seededBug == null ? selected : seededBug.design();
         ExhaustiveCheck check = search.newCheck(tested, compare, seededBug, specOnly, depth);
         // The cluster is null if the search runs in this JVM.
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {

@@ -83,9 +83,9 @@ public final class Main {
 
     private static CommandLine configure(CommandLine parser, Pagetwin root) {
         parser.setColorScheme(Help.defaultColorScheme(Terminal.usesColours() ? Help.Ansi.ON : Help.Ansi.OFF));
-        // SECOND_PROGRAM is the subcommand "linux". If this jar lacks it, the help still mentions it in a footer.
-        if (!parser.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
-            parser.getCommandSpec().usageMessage().footer("", OldSpellings.SECOND_PROGRAM_FOOTER);
+        // If this jar was built without "pagetwin linux", the help still mentions it in a footer.
+        if (!parser.getSubcommands().containsKey(OldSpellings.LINUX)) {
+            parser.getCommandSpec().usageMessage().footer("", OldSpellings.LINUX_FOOTER);
         }
         parser.setUsageHelpWidth(Wrap.WIDTH);
         parser.setParameterExceptionHandler((e, args) -> reportBadUsage(e));
