@@ -115,7 +115,7 @@ final class ChainSearch {
      * further. To prevent that, this hook sees the result first, and changes it to "aborted".
      */
     static final class Recorder implements AroundPropertyHook {
-        /** Of several hooks, the one with the highest number is innermost, and sees the result first. */
+        /** The hook with the highest number is the innermost, and sees the result first. */
         @Override
         public int aroundPropertyProximity() {
             return 200;
