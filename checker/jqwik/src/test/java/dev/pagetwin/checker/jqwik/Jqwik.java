@@ -143,7 +143,8 @@ public final class Jqwik {
                 .sample();
         ChainSetup setup =
                 new ChainSetup(design, preset, Compare.REFINEMENT, op -> true, FailureReport.DEFAULT_DIRECTORY);
-        return catchThrowable(new LockstepChain(chain, setup, twin -> Cleanup.appendTo(new LiveRun(twin)), twin -> {})::run)
+        return catchThrowable(
+                        new LockstepChain(chain, setup, twin -> Cleanup.appendTo(new LiveRun(twin)), twin -> {})::run)
                 instanceof DivergenceError;
     }
 }

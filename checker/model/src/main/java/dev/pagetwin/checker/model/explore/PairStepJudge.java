@@ -157,7 +157,9 @@ final class PairStepJudge {
             return quick.passesTolerantCheck(after);
         }
         // If refinement is allowed, only an exact match passes quickly. Any other state is left to judgeInFull.
-        return settings.trustsSpecification() ? quick.passesExactCheck(after) : quick.passesExactCheckAndInvariants(after);
+        return settings.trustsSpecification()
+                ? quick.passesExactCheck(after)
+                : quick.passesExactCheckAndInvariants(after);
     }
 
     /**

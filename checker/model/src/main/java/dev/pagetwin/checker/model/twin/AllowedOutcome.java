@@ -108,8 +108,8 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
         for (Outcome candidate : outcomes) {
             // The implementation's current state. The argument only supplies the parts that the kernel does not keep.
             Machine actual = impl.readState(candidate.machine());
-            boolean isReached =
-                    candidate.result().equals(answer) && Refinement.promiseBrokenByState(candidate.machine(), actual) == null;
+            boolean isReached = candidate.result().equals(answer)
+                    && Refinement.promiseBrokenByState(candidate.machine(), actual) == null;
             if (isReached) {
                 return exactly(candidate);
             }

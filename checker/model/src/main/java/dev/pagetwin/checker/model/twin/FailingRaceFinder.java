@@ -130,7 +130,8 @@ public final class FailingRaceFinder {
             return true;
         }
         return race.outcomes(before, hardwareUpdate.contiguous(), op::apply).stream()
-                .anyMatch(allowed -> allowed.result().equals(run.result()) && quick.passesTolerantCheck(allowed.machine()));
+                .anyMatch(allowed ->
+                        allowed.result().equals(run.result()) && quick.passesTolerantCheck(allowed.machine()));
     }
 
     /** Boots the design, and runs steps that have passed before. */

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /**
  * A run that looks for races between the kernel and the hardware's updates of the dirty and access bits. It maps a
  * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it, such as mprotect. At
- * every PTE write of these calls, a {@link FailingRaceFinder} tries a racing hardware access. Randomly placed races would
+ * every PTE write of these calls, a {@link FailingRaceFinder} tries a racing hardware access. Random races would
  * seldom find such a bug, because it may need one particular access to one PTE out of 16.
  *
  * @param preset the size of the machine, and the operations that are allowed

@@ -298,7 +298,8 @@ public final class ImpactRun {
                     && twin.result() instanceof Result.Failed;
             boolean sameResult = implResult.equals(expected) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
-            return RiskFinder.findRisk(beforeLastStep, twin.machine(), now, impl.readAccounting(now), stores, sameResult);
+            return RiskFinder.findRisk(
+                    beforeLastStep, twin.machine(), now, impl.readAccounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);
