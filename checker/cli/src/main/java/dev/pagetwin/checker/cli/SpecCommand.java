@@ -105,7 +105,7 @@ final class SpecCommand extends Command {
     private ArrowTraces searchArrows(Path file) {
         ArrowTraces traces;
         try (ProgressReporter progress = progressReporter("spec")) {
-            traces = ArrowTraces.search(ArrowTraces.STATES, progress);
+            traces = ArrowTraces.search(ArrowTraces.STATES_PER_PRESET, progress);
         }
         Output.write(file, traces.text());
         reportWritten(file);

@@ -93,7 +93,7 @@ public final class SpecSite {
         templateData.put("seen", diagramPages.seenOnLinuxTable());
         templateData.put("kernels", charts.kernels());
         // The shortest runs were found by a search that stopped after this many states on each size of the model.
-        templateData.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
+        templateData.put("searched", Phrases.count(ArrowTraces.STATES_PER_PRESET, "state"));
         // The introductory example, which follows one page through swap: a table in the index, and a page of its own.
         templateData.put("example", SwapExample.table());
         diagramPages.addTrace("traces/example.html", "One page through swap", SwapExample.run(), Diagram.SAVED_TAGS);

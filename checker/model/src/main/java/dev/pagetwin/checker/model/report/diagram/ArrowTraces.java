@@ -31,7 +31,7 @@ public final class ArrowTraces {
     public static final String FILE = "arrows.tsv";
 
     /** The search that generates {@value #FILE} expands this many states of each preset. */
-    public static final int STATES = 10_000;
+    public static final int STATES_PER_PRESET = 10_000;
 
     /**
      * Orders the traces of one arrow, best first. The diagrams describe arm64, so a trace for SPARC ADI is used only

@@ -48,6 +48,6 @@ class ArrowTracesTest {
     void theWholeSearchFindsTheRecordedTraces() {
         assertThat(RECORDED.text())
                 .as(STALE)
-                .isEqualTo(ArrowTraces.search(ArrowTraces.STATES, Progress.NONE).text());
+                .isEqualTo(ArrowTraces.search(ArrowTraces.STATES_PER_PRESET, Progress.NONE).text());
     }
 }
