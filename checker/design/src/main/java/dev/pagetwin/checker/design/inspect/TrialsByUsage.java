@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph.Place;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -34,7 +34,7 @@ final class TrialsByUsage {
     static TrialsByUsage group(
             Place place, List<LeakTrial> trials, Function<WorkloadVariant, LeakTrial> rerunWithOtherTags) {
         ObjectPerSlotRule objectPerSlot = new ObjectPerSlotRule(place, trials, rerunWithOtherTags);
-        Map<PlaceUsage, List<LeakTrial>> groups = new HashMap<>();
+        Map<PlaceUsage, List<LeakTrial>> groups = new EnumMap<>(PlaceUsage.class);
         for (LeakTrial trial : trials) {
             PlaceUsage usage = PlaceUsage.classify(trial, place, () -> objectPerSlot.isLeak(trial));
             // Some trials make the design's trylocks fail. The design may then free its objects late, which distorts
