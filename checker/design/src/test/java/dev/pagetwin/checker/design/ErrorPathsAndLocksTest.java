@@ -8,7 +8,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.DivergenceSanitiser;
-import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -46,7 +46,7 @@ class ErrorPathsAndLocksTest {
     }
 
     private static ExplorationResult explore(Design design, String preset, boolean symmetry) {
-        Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
+        Preset fitting = PresetVariants.forExhaustiveSearch(Presets.get(preset), design);
         return Exploration.run(
                 ExplorationSettings.wholePreset(fitting, design, symmetry).withCompare(Compare.REFINEMENT),
                 Options.defaults());

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -50,7 +51,7 @@ class RefinementOfDesignsTest {
     }
 
     private static ExplorationResult explore(Design design, String preset, Compare compare) throws IOException {
-        Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
+        Preset fitting = PresetVariants.forExhaustiveSearch(Presets.get(preset), design);
         return Exploration.run(
                 ExplorationSettings.wholePreset(fitting, design, /* symmetry= */ false)
                         .withCompare(compare),

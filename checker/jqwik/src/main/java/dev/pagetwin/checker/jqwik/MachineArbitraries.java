@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -92,7 +92,7 @@ final class MachineArbitraries {
      */
     static Arbitrary<Preset> variants(Preset preset, Design design) {
         return Combinators.combine(
-                        Arbitraries.of(DesignPresets.forRandomRuns(preset, design)), Arbitraries.of(design.cpus()))
+                        Arbitraries.of(PresetVariants.forRandomRuns(preset, design)), Arbitraries.of(design.cpus()))
                 .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
     }
 

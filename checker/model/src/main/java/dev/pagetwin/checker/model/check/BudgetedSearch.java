@@ -9,49 +9,44 @@ import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.report.UnreachedCoverage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the random search of a {@link RandomCheck} for its budget of steps or time.
+ * Runs the random search of a {@link RandomCheck} until it finds a new failure, or has spent its budget of steps or
+ * time. In two cases it then goes on for a few thousand steps, which is called an <em>extension</em>:
  *
- * <ol>
- *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as one that the
- *       user has listed as accepted in a baseline file, is only noted.
- *   <li>If there was no failure but the coverage has a <em>gap</em>, it goes on past the budget, in <em>extensions</em>
- *       of a fixed length. A gap is an operation that never ran, or a required situation that never arose.
- *   <li>If the failure is a mere difference between the states of the two models, it searches a little longer for a
- *       failure with a <em>clear cause</em>. That is a crash, or a violated property such as {@code NoLostTags}, and
- *       makes a better report.
- * </ol>
+ * <ul>
+ *   <li>Nothing has failed, but something is still untested, such as an operation that never ran.
+ *   <li>The failure is a mere difference between the states of the two models. A crash, or a violated property such as
+ *       {@code NoLostTags}, would make a clearer report.
+ * </ul>
  */
 final class BudgetedSearch {
-    /** The steps of each extension of a search: to complete the coverage, or to find a clearer failure. */
     private static final long STEPS_PER_EXTENSION = 5_000;
 
-    /** The most extensions that may be spent on gaps in the coverage. */
+    /** The most extensions that may be spent on what is still untested. */
     private static final int MAX_EXTENSIONS = 60;
 
     /** Says which kind of random run comes when. */
     private final RunSchedule schedule;
 
     private final RandomSearch search;
-    /** True if the user's design (a tag-saving scheme) is tested, and false for pagetwin's own implementation. */
-    private final boolean testsGivenDesign;
 
-    private final Predicate<RandomSearch.FailingRun> isKnown;
+    /** Tells what the search has not tested yet. */
+    private final SearchGaps gaps;
+
+    /** The failures that the user already knows. The search notes them here, and goes on. */
+    private final KnownFailureLog knownFailures;
+
     /** The budget, the seed, the signal to stop and the progress display. */
     private final RunContext context;
 
@@ -63,9 +58,6 @@ final class BudgetedSearch {
     /** The user's {@code --steps}, or else the default number. */
     private final long budgetSteps;
 
-    /** The known failures that the search has met, each as its signature: the text that a baseline file has for it. */
-    private final Set<String> knownSignatures = new TreeSet<>();
-
     /** The steps that the extensions have added to the budget. */
     private long extraSteps;
 
@@ -73,20 +65,18 @@ final class BudgetedSearch {
      * Prepares a search.
      *
      * @param search the search to run, which follows {@code schedule}
-     * @param testsGivenDesign whether the user's design is tested. A design can make some operations impossible, so
-     *     those do not count as gaps in the coverage
-     * @param isKnown selects the failures that the search continues past
+     * @param testsUserDesign false if pagetwin's own implementation is tested
      */
     BudgetedSearch(
             RunSchedule schedule,
             RandomSearch search,
-            boolean testsGivenDesign,
-            Predicate<RandomSearch.FailingRun> isKnown,
+            boolean testsUserDesign,
+            KnownFailureLog knownFailures,
             RunContext context) {
         this.schedule = schedule;
         this.search = search;
-        this.testsGivenDesign = testsGivenDesign;
-        this.isKnown = isKnown;
+        this.gaps = new SearchGaps(search, testsUserDesign);
+        this.knownFailures = knownFailures;
         this.context = context;
         this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), schedule.defaultSteps());
     }
@@ -94,26 +84,63 @@ final class BudgetedSearch {
     /** Returns the first new failure, or null. */
     RandomSearch.@Nullable FailingRun run() {
         Duration time = context.budget().time();
-        // The search stops at a "wanted" failure. It skips any other failure, and passes that to this listener. For now
-        // every new failure is wanted, so the listener gets exactly the known failures.
-        search.setUnwantedFailureListener(this::addKnown);
-        Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
-        RandomSearch.FailingRun found = continueSearch(budget, this::isNew);
-        while (found == null && needsExtension()) {
-            found = runExtension();
+        RandomSearch.FailingRun found =
+                searchForNewFailure(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time));
+        while (found == null && mayExtend() && gaps.hasGap()) {
+            found = extendToCloseGaps();
         }
-        if (found != null && !hasClearCause(found)) {
-            // From here on the search also skips new failures, if they have no clear cause. They must not be recorded
-            // as known, so remove the listener.
-            search.setUnwantedFailureListener(failure -> {});
-            RandomSearch.FailingRun clearer =
-                    continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), other -> hasClearCause(other) && isNew(other));
-            if (clearer != null) {
-                return clearer;
-            }
+        if (found == null || hasClearCause(found)) {
+            return found;
         }
+        RandomSearch.FailingRun clearer = extendToFindClearCause();
+        return clearer == null ? found : clearer;
+    }
 
+    private RandomSearch.@Nullable FailingRun searchForNewFailure(Limit limit) {
+        // The search stops at a new failure, so it passes only the known failures to the listener.
+        search.setUnwantedFailureListener(knownFailures::add);
+        return continueSearch(limit, knownFailures::isNew);
+    }
+
+    /** A budget that the user has given with {@code --steps} is not extended for what is untested. */
+    private boolean mayExtend() {
+        boolean userHasSetSteps = context.budget().steps() != null;
+        return !userHasSetSteps
+                && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION
+                && !context.stop().shouldStop();
+    }
+
+    /**
+     * Runs one extension, so that an unlucky seed or a slow host leaves nothing untested. If some <em>presets</em>
+     * (named machine configurations) enable an operation that never ran, the extension searches only those.
+     */
+    private RandomSearch.@Nullable FailingRun extendToCloseGaps() {
+        extraSteps += STEPS_PER_EXTENSION;
+        List<Preset> presets = gaps.presetsForMissingOperations(schedule.presets());
+        return presets.isEmpty() ? searchForNewFailure(Limit.ofSteps(STEPS_PER_EXTENSION)) : searchOnly(presets);
+    }
+
+    /** Runs a separate search of these presets, and adds what it has tested to the totals of the main search. */
+    private RandomSearch.@Nullable FailingRun searchOnly(List<Preset> presets) {
+        RandomSearch separate = new RandomSearch(schedule.withoutReplaysIn(presets), BatchWorkers.threads(1));
+        separate.setUnwantedFailureListener(knownFailures::add);
+        long seedOfExtension = context.seed() + extraSteps;
+        Limit limit = Limit.ofSteps(STEPS_PER_EXTENSION).withStopSignal(context.stop());
+        RandomSearch.FailingRun found = separate.run(seedOfExtension, limit, progress(), knownFailures::isNew);
+        search.addTotalsOf(separate);
         return found;
+    }
+
+    private RandomSearch.@Nullable FailingRun extendToFindClearCause() {
+        // This search also skips new failures, if they have no clear cause. They must not be noted as known.
+        search.setUnwantedFailureListener(failure -> {});
+        return continueSearch(
+                Limit.ofSteps(STEPS_PER_EXTENSION), failure -> hasClearCause(failure) && knownFailures.isNew(failure));
+    }
+
+    /** Whether a failure violates a named property, or is a crash of the design. */
+    private static boolean hasClearCause(RandomSearch.FailingRun found) {
+        return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
     /**
@@ -131,88 +158,20 @@ final class BudgetedSearch {
     /** Shows the progress as a share of the whole budget, whether that is steps or time. */
     private Progress progress() {
         // "done" and "total" cover only the current call of search.run(), not the whole budget, so they are ignored.
-        return (activity, done, total) -> {
-            long steps = search.coverage().steps();
-            // The text is the sample's label in the HTML report.
-            throughput.recordSample("all presets", steps);
-            String text = steps == 0 ? activity : Phrases.count(steps, "random step");
-            Duration time = context.budget().time();
-            if (time == null) {
-                context.progress().at(text, steps, budgetSteps + extraSteps);
-            } else {
-                context.progress().at(text, System.nanoTime() - startNanos, time.toNanos());
-            }
-        };
+        return (activity, done, total) -> showProgress(activity);
     }
 
-    /**
-     * Whether to go on past the budget to close a gap in the coverage. Without extensions, an unlucky seed or a slow
-     * host could cause a gap in the report. A budget that the user has given with {@code --steps} is never exceeded.
-     */
-    private boolean needsExtension() {
-        boolean userHasSetSteps = context.budget().steps() != null;
-        return !userHasSetSteps
-                && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION
-                && !context.stop().shouldStop()
-                && hasCoverageGap();
-    }
-
-    /** Whether something required is missing, or a condition that the design expects to hold sometimes never held. */
-    private boolean hasCoverageGap() {
-        return !requiredButMissing().isEmpty()
-                || !search.coverage().conditionsNeverMet().isEmpty();
-    }
-
-    /** The names of the required operations that never ran, and of the required properties that never applied. */
-    private List<String> requiredButMissing() {
-        return new UnreachedCoverage(search.rows(), search.coverage(), testsGivenDesign).requiredButMissing();
-    }
-
-    /**
-     * Runs one extension, aimed at the operations that never ran. A <em>preset</em> is a named machine size with a set
-     * of enabled operations. The extension is a separate search of the tiny presets that enable a missing operation. If
-     * there is no such preset, the main search just goes on.
-     */
-    private RandomSearch.@Nullable FailingRun runExtension() {
-        extraSteps += STEPS_PER_EXTENSION;
-        List<String> missingOperations = requiredButMissing();
-        List<Preset> presets = schedule.presets().stream()
-                .filter(preset -> preset.isTiny() && enablesAny(preset, missingOperations))
-                .toList();
-        if (presets.isEmpty()) {
-            return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
+    private void showProgress(String activity) {
+        long steps = search.coverage().steps();
+        // The text is the sample's label in the HTML report.
+        throughput.recordSample("all presets", steps);
+        String text = steps == 0 ? activity : Phrases.count(steps, "random step");
+        Duration time = context.budget().time();
+        if (time == null) {
+            context.progress().at(text, steps, budgetSteps + extraSteps);
+        } else {
+            context.progress().at(text, System.nanoTime() - startNanos, time.toNanos());
         }
-        // Each run of this search starts from a freshly booted machine of one of those presets.
-        RandomSearch targetedSearch = new RandomSearch(schedule.withoutReplaysIn(presets), BatchWorkers.threads(1));
-        targetedSearch.setUnwantedFailureListener(this::addKnown);
-        // Adding the extra steps gives each extension a seed of its own.
-        RandomSearch.FailingRun found = targetedSearch.run(
-                context.seed() + extraSteps,
-                Limit.ofSteps(STEPS_PER_EXTENSION).withStopSignal(context.stop()),
-                progress(),
-                this::isNew);
-        // Merge the extension's coverage into the main search.
-        search.addTotalsOf(targetedSearch);
-        return found;
-    }
-
-    private static boolean enablesAny(Preset preset, List<String> operations) {
-        return !Collections.disjoint(UnreachedCoverage.operationsOf(preset.name()), operations);
-    }
-
-    /** Whether a failure violates a named property, or is a crash of the design. */
-    private static boolean hasClearCause(RandomSearch.FailingRun found) {
-        return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
-    }
-
-    /** Whether a failure is to be reported. This method is thread-safe. */
-    boolean isNew(RandomSearch.FailingRun found) {
-        return !isKnown.test(found);
-    }
-
-    /** Remembers a known failure for the report. */
-    void addKnown(RandomSearch.FailingRun found) {
-        knownSignatures.add(FailureResults.signature(found.divergence()));
     }
 
     /** The budget in words. */
@@ -233,11 +192,6 @@ final class BudgetedSearch {
     /** The steps past the budget. */
     long extraSteps() {
         return extraSteps;
-    }
-
-    /** The signatures of the known failures that the search has met. */
-    Set<String> knownFailures() {
-        return knownSignatures;
     }
 
     Throughput throughput() {

@@ -3,18 +3,15 @@ package dev.pagetwin.checker.model.check;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
-import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
-import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -24,16 +21,13 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
-import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
 import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
 import dev.pagetwin.spec.Bounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -46,9 +40,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       pagetwin keeps on purpose, it is expected to fail as recorded.
  * </ul>
  *
- * <p>Each file gives one {@link TestResult}. This class describes what has happened as a small record, such as
- * {@link Agreed} or {@link Inapplicable}, and {@link ModelVerdicts#judge} turns that record into a pass, a failure or a
- * skip.
+ * <p>Each file gives one {@link TestResult}. {@link ModelVerdicts#judge} makes that from a record of what has happened:
+ * for example, {@link Agreed} becomes a pass, and {@link Inapplicable} becomes a skip.
  */
 public final class CexFileReplayer {
     /** The user's design; null to run each file on the design that it names. */
@@ -57,23 +50,16 @@ public final class CexFileReplayer {
     /** What is compared after each step on the user's design. */
     private final Compare compare;
 
-    /** Compares the run of a seeded bug with what its file records. */
-    private final Replay verifier = new Replay(Run::of);
+    private final SeededBugReplayer seededBugs = new SeededBugReplayer();
 
     /** One result for each file so far. */
     private final List<TestResult> tests = new ArrayList<>();
-
-    /** See {@link #notReproduced()}. */
-    private final List<TestResult> notReproduced = new ArrayList<>();
 
     /** See {@link #readErrors()}. */
     private final List<String> readErrors = new ArrayList<>();
 
     /** The counterexamples that {@link #replayOnDesign} has run. {@link #showDesignOutput} runs them again. */
     private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
-
-    /** The ids of the seeded bugs that have failed as recorded. */
-    private final Set<String> reproducedBugIds = new HashSet<>();
 
     public CexFileReplayer(@Nullable Design userDesign, Compare compare) {
         this.userDesign = userDesign;
@@ -128,14 +114,13 @@ public final class CexFileReplayer {
      */
     private TestResult replayOnItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
-        // Look up the design by its name in the file. The result is null if the name is unknown.
         Design design = DesignTarget.designToRun(cex, /* given= */ null);
         if (design == null) {
             throw new BadInput(file.name() + ": " + DesignTarget.unknownDesignMessage(cex));
         }
         String bug = cex.bug();
         try {
-            return bug == null ? replayOnDesign(file, design, cex.compare()) : replayOnSeededBug(file, bug, design);
+            return bug == null ? replayOnDesign(file, design, cex.compare()) : seededBugs.replay(file, bug, design);
         } catch (ReferenceBug referenceBug) {
             return failureOfReference(file, referenceBug);
         }
@@ -164,51 +149,27 @@ public final class CexFileReplayer {
     }
 
     /**
-     * Checks that a seeded bug still fails. If it fails as recorded, and only details such as the wording differ, the
-     * file passes with a remark that it is out of date.
+     * Runs a file's steps on a design. They pass if the design agrees with the specification.
+     *
+     * @throws BadInput if the run would take too long, or the file was made for other parameters of the design
      */
-    private TestResult replayOnSeededBug(CexFile file, String bug, Design design) {
-        Counterexample cex = file.counterexample();
-        // This throws BadInput if the replay would take too long.
-        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToReplay(cex));
-        // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
-        // check, which tests only the results and the failure.
-        List<String> problems = verifier.findings(file, design, Designs.reference());
-        // Each problem starts with the file's name, which the result already has.
-        String message = String.join("; ", problems).replace(file.name() + ": ", "");
-        if (!problems.isEmpty() && !verifier.reproduces(cex, design, Designs.reference())) {
-            // The signature is the text by which a user can list this failure as known.
-            TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
-                    .withSignature(cex.id() + ": " + message)
-                    .withLocation(Locations.ofStaleFile(file.name()));
-            notReproduced.add(result);
-            return result;
-        }
-        reproducedBugIds.add(bug);
-        String outdated = problems.isEmpty() ? "" : ". The file is out of date: " + message;
-        return ModelVerdicts.judge(
-                new RecordedFailure(file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
-    }
-
-    /** Runs a file's steps on a design. They pass if the design agrees with the specification. */
     private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
-        // These throw BadInput if the run would take too long, or the file was made for other parameters of the design.
-        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToRun(file.counterexample()));
-        DesignField.requireSameParameters(file.counterexample(), design);
-        TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
-        // Null unless the file does not apply to this design.
+        Counterexample cex = file.counterexample();
+        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToRun(cex));
+        DesignField.requireSameParameters(cex, design);
+        TargetReplay result = TargetReplay.of(cex, design, comparison);
         String skipReason = result.skipReason();
         if (skipReason != null) {
             return ModelVerdicts.judge(new Inapplicable(file.name(), skipReason));
         }
-        // Both are null if the steps pass. Otherwise the divergence says how the design differs from the specification,
-        // and "failure" is the counterexample as it has run on this design.
         Divergence divergence = result.divergence();
-        Counterexample failure = result.failure();
-        replayedCounterexamples.add(failure == null ? file.counterexample() : failure);
-        return divergence == null || failure == null
-                ? ModelVerdicts.judge(new Agreed(file.name()))
-                : FailureResults.resultOfReplay(file, failure, divergence, design);
+        Counterexample failingSteps = result.failure();
+        if (divergence == null || failingSteps == null) {
+            replayedCounterexamples.add(cex);
+            return ModelVerdicts.judge(new Agreed(file.name()));
+        }
+        replayedCounterexamples.add(failingSteps);
+        return FailureResults.resultOfReplay(file, failingSteps, divergence, design);
     }
 
     /**
@@ -232,7 +193,7 @@ public final class CexFileReplayer {
 
     /** The results of the files whose seeded bugs did not show as recorded. */
     List<TestResult> notReproduced() {
-        return notReproduced;
+        return seededBugs.notReproduced();
     }
 
     /** One error message per file that could not be read. */
@@ -246,20 +207,19 @@ public final class CexFileReplayer {
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + ": " + test.message())
                 .toList();
-        // The number of skipped files for each reason.
-        Map<String, Integer> skips = new LinkedHashMap<>();
-        tests.stream().filter(TestResult::isSkipped).forEach(test -> skips.merge(test.message(), 1, Integer::sum));
         int testsRun = (int) tests.stream().filter(test -> !test.isSkipped()).count();
-        Map<String, Boolean> isReproducedById = new LinkedHashMap<>();
-        if (userDesign == null) {
-            SeededBugs.ALL.forEach(bug -> isReproducedById.put(bug.id(), reproducedBugIds.contains(bug.id())));
-        }
         return new ReplaySummary(
                 testsRun,
-                testsRun - problems.size(),
+                /* filesAsExpected= */ testsRun - problems.size(),
                 problems,
-                isReproducedById,
+                userDesign == null ? seededBugs.isReproducedById() : new LinkedHashMap<>(),
                 /* ranOnChosenDesign= */ userDesign != null,
-                skips);
+                countSkipsByReason());
+    }
+
+    private Map<String, Integer> countSkipsByReason() {
+        Map<String, Integer> skips = new LinkedHashMap<>();
+        tests.stream().filter(TestResult::isSkipped).forEach(test -> skips.merge(test.message(), 1, Integer::sum));
+        return skips;
     }
 }

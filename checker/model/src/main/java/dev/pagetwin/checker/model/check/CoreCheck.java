@@ -28,9 +28,9 @@ import java.util.Locale;
  *
  * <ol>
  *   <li>The first kind visits every state of a core, and checks the core's invariants.
- *   <li>The second kind, a <em>tie</em> ({@link TieModel}), checks that a core describes the full model. It visits
- *       every state of the full model in one preset (a small machine configuration). For each transition from one state
- *       to the next, the core must have steps with the same effect.
+ *   <li>The second kind checks that a core describes the full model, and so <em>ties</em> the two together ({@link
+ *       TieModel}). It visits every state of the full model in one preset (a small machine configuration). For each
+ *       transition from one state to the next, the core must have steps with the same effect.
  * </ol>
  */
 public final class CoreCheck {

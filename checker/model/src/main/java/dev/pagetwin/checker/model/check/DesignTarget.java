@@ -25,9 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs the commands {@code check}, {@code replay} and {@code shrink} on a design that runs inside this JVM, side by
  * side with the specification. Such a design is written in Java, or in C that is compiled to WebAssembly.
  *
- * @param design the design under test, or null for pagetwin's self-test. In the self-test, {@code check} uses the
- *     reference implementation. {@code replay} and {@code shrink} use the design or the seeded (deliberately planted)
- *     bug that each file names
+ * @param design the design under test. If null, {@code check} tests pagetwin's own implementation, and the other two
+ *     commands use the design or the seeded (deliberately planted) bug that each file names
  * @param compare what {@code check} and {@code replay} compare after each step
  * @param settings the options of {@code check}
  * @param exhaustive runs the search of {@code shrink --exhaustive}, which proves that no shorter counterexample exists.
@@ -70,12 +69,7 @@ public record DesignTarget(
         // Run the steps again. A divergence describes a failure, and is null if all steps pass.
         Divergence found =
                 Run.of(cex.bounds(), failingDesign, cex.compare(), cex.ops()).divergence();
-        Divergence recorded = cex.divergence();
-        // Only the first broken property must be the same. A newer version of pagetwin may find that the same steps
-        // break further properties.
-        List<String> firstBroken = recorded.broken().stream().limit(1).toList();
-        boolean reproduces = new FailureIdentity(recorded.failure(), firstBroken).matches(found);
-        if (!reproduces) {
+        if (!failsAsRecorded(found, cex.divergence())) {
             return results.doesNotReproduce(found);
         }
         Explorer explorer = exhaustive;
@@ -91,6 +85,15 @@ public record DesignTarget(
             shrunk = CexFileShrinker.withRecomputedHarm(shrunk, cex, failingDesign, context.stop());
         }
         return results.write(shrunk, /* proven= */ explorer != null);
+    }
+
+    /**
+     * Whether two failures are of the same kind. Only the first broken property must be the same, since a newer version
+     * of pagetwin may find that the same steps break further properties.
+     */
+    private static boolean failsAsRecorded(@Nullable Divergence found, Divergence recorded) {
+        List<String> firstBroken = recorded.broken().stream().limit(1).toList();
+        return new FailureIdentity(recorded.failure(), firstBroken).matches(found);
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -18,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Works out which searches an {@link ExhaustiveCheck} runs. There is one search for each <em>preset</em> (a small,
  * named machine configuration), and an {@link ExplorationSettings} describes it.
  *
- * <p>A check may look for one seeded (deliberately planted) bug, which is called its <em>wanted</em> bug.
+ * <p>A check either looks for any failure, or for one <em>wanted</em> bug: a bug that we have planted on purpose.
  */
 record ExhaustivePlan(ExhaustiveCheck check) {
     /** The presets that the user has named, or else the default presets. */
@@ -30,14 +31,13 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
     }
 
-    /**
-     * The searches to run: one for each selected preset that applies to the design. A preset with contpte is normally
-     * searched once for each of the design's CPU models.
-     */
+    /** The searches to run: one for each selected preset that applies to the design. */
     List<ExplorationSettings> searches() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
-        if (!check.specOnly() && check.wantedBug() == null) {
+        boolean looksForAnyBugOfDesign = !check.specOnly() && check.wantedBug() == null;
+        if (looksForAnyBugOfDesign) {
+            // CPU models treat contpte differently, so a preset with contpte is searched once for each.
             presets = DesignPresets.onEachCpu(presets, design);
         }
         List<ExplorationSettings> searches = new ArrayList<>();
@@ -58,15 +58,9 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     private ExplorationSettings settingsFor(Preset preset) {
-        Design design = check.design();
-        // In both cases the preset adopts the design's rules for when tags are saved and zeroed. forExhaustiveSearch
-        // also changes the tag values that programs store, so that all four bits of a tag are tested.
-        Preset adapted = check.wantedBug() == null
-                ? DesignPresets.forExhaustiveSearch(preset, design)
-                : DesignPresets.withProfileOfDesign(preset, design);
-        // A null design makes the search cover the specification alone.
+        Design designToSearch = check.specOnly() ? null : check.design();
         ExplorationSettings settings = ExplorationSettings.wholePreset(
-                        adapted, check.specOnly() ? null : design, usesSymmetry())
+                        adaptedToDesign(preset), designToSearch, usesSymmetry())
                 .withCompare(check.compare())
                 .withDepthLimit(check.depth())
                 .withMaxStates(check.maxStates());
@@ -75,16 +69,25 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     /**
-     * Returns the seeded bug if the search should stop only at that bug's failure. Returns null if it should stop at
-     * any failure.
-     *
-     * <p>A search for a seeded bug normally ignores other failures. That does not work for a bug that is expected to
-     * show as a wrong result of a step ({@link Compare#RESULTS}). With such a bug, the design's state goes wrong at an
-     * earlier step, and a search never continues from a wrong state. So the search would never reach the wrong result.
+     * The preset with the design's rules for when tags are saved and zeroed. Unless a bug is wanted, the preset is also
+     * changed to test all four bits of a tag.
      */
+    private Preset adaptedToDesign(Preset preset) {
+        return check.wantedBug() == null
+                ? PresetVariants.forExhaustiveSearch(preset, check.design())
+                : DesignPresets.withProfileOfDesign(preset, check.design());
+    }
+
+    /** The bug whose failure alone ends the search, or null if any failure ends it. */
     private @Nullable SeededBug onlyBugToReport() {
         SeededBug wanted = check.wantedBug();
-        return wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted;
+        if (wanted == null) {
+            return null;
+        }
+        // Some bugs are recorded as a wrong result of a step. But the design's state goes wrong at an earlier step,
+        // and a search never continues from a wrong state. So for such a bug, any failure has to do.
+        boolean showsAsWrongResult = wanted.compare() == Compare.RESULTS;
+        return showsAsWrongResult ? null : wanted;
     }
 
     /** A serializable description of the search, from which the workers of a cluster build the same search. */
@@ -100,7 +103,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
                 settings.preset().name(),
                 /* design= */ check.specOnly() ? null : designName,
                 // The preset adopts the design's rules for saving tags, even if the specification is searched alone.
-                /* fits= */ designName,
+                /* profileDesign= */ designName,
                 settings.symmetry(),
                 settings.depth(),
                 settings.maxStates(),

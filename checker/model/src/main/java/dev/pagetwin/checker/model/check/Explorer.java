@@ -64,19 +64,19 @@ public record Explorer(Options options) {
             SearchCluster cluster,
             Progress reporter,
             Throughput throughput) {
-        return explore(settings, Options.defaults(), reporter, throughput, (model, observedOptions) -> {
+        return explore(settings, Options.defaults(), reporter, throughput, (model, optionsWithObserver) -> {
             String workersModel = modelSource.model().name();
             if (!workersModel.equals(model.name())) {
                 throw new IllegalStateException("the workers would search " + workersModel + ", not " + model.name());
             }
-            return cluster.explore(modelSource, observedOptions.observer());
+            return cluster.explore(modelSource, optionsWithObserver.observer());
         });
     }
 
     /** Searches on threads. */
     ExplorationResult explore(ExplorationSettings settings, Stop stop, Progress reporter, Throughput throughput) {
         Exploration.Searcher<IOException> onThreads =
-                (model, observedOptions) -> new Search(model, observedOptions).run();
+                (model, optionsWithObserver) -> new Search(model, optionsWithObserver).run();
         return explore(settings, options.withStop(stop), reporter, throughput, onThreads);
     }
 
@@ -89,12 +89,12 @@ public record Explorer(Options options) {
             Exploration.Searcher<IOException> searcher) {
         String name = settings.preset().name();
         throughput.recordSample(name, 0);
-        Options observedOptions = options.withObserver(progress -> {
+        Options optionsWithObserver = options.withObserver(progress -> {
             throughput.recordSample(name, progress.distinct());
             showProgress(name, progress, reporter);
         });
         try {
-            return Exploration.run(settings, observedOptions, searcher);
+            return Exploration.run(settings, optionsWithObserver, searcher);
         } catch (IllegalArgumentException e) {
             throw new BadInput("--preset " + name + ": " + e.getMessage());
         } catch (IOException e) {
@@ -132,8 +132,7 @@ public record Explorer(Options options) {
             throw new BadInput(file.name() + ": --exhaustive compares states, and this file compares "
                     + Output.lowerCaseName(cex.compare()));
         }
-        // A bulk step is a whole call on a range of pages. Raced wraps a step during which another CPU interferes, and
-        // Raced.without unwraps it.
+        // A bulk step is a whole call on a range of pages.
         if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
             throw new BadInput(file.name() + ": has a bulk step, which --exhaustive does not search");
         }

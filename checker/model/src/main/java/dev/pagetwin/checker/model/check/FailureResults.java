@@ -67,10 +67,10 @@ public final class FailureResults {
         List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(failure, recording, design));
         lines.add("");
         lines.addAll(CexText.steps(failure, recording));
-        int ownSteps = file.counterexample().allSteps().size();
-        if (divergence.step() > ownSteps) {
+        int stepsInFile = file.counterexample().allSteps().size();
+        if (divergence.step() > stepsInFile) {
             lines.addAll(Wrap.words(
-                    "", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP_EXPLANATION));
+                    "", "The file's last step is " + stepsInFile + ". The others are from " + CLEANUP_EXPLANATION));
         }
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
@@ -99,9 +99,9 @@ public final class FailureResults {
      * the steps, the notes, and advice on what to do with the file. If the file cannot be written, the detail has the
      * counterexample's text instead of the advice.
      *
-     * @param origin lines on how the failure was found
+     * @param howFound notes on how the failure was found
      */
-    private static TestResult write(Counterexample cex, Design design, List<String> origin, RunContext context) {
+    private static TestResult write(Counterexample cex, Design design, List<String> howFound, RunContext context) {
         // Run the steps once more, so that the user sees what the design prints.
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         RecordedRun run = RecordedRun.of(cex, design);
@@ -111,10 +111,10 @@ public final class FailureResults {
         List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(cex, run, design));
         lines.add("");
         lines.addAll(CexText.steps(cex, run));
-        String evidenceAndSteps = String.join("\n", lines) + "\n\n";
+        String placesAndSteps = String.join("\n", lines) + "\n\n";
 
         List<String> notes = new ArrayList<>(designNotes);
-        notes.addAll(origin);
+        notes.addAll(howFound);
         List<String> notesAndAdvice = new ArrayList<>(notes);
         notesAndAdvice.addAll(FailureAdvice.nextStepLines(cex, design, file));
 
@@ -127,9 +127,9 @@ public final class FailureResults {
 
         boolean isWritten = context.tryWrite(() -> CexFiles.write(file, cex));
         if (!isWritten) {
-            return test.withDetail(evidenceAndSteps + String.join("\n", notes) + "\n" + Counterexamples.print(cex));
+            return test.withDetail(placesAndSteps + String.join("\n", notes) + "\n" + Counterexamples.print(cex));
         }
-        return test.withDetail(evidenceAndSteps + String.join("\n", notesAndAdvice))
+        return test.withDetail(placesAndSteps + String.join("\n", notesAndAdvice))
                 .withCounterexample(file)
                 .withLocation(Locations.of(cex, file.toString()));
     }

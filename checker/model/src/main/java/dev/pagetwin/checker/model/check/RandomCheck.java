@@ -1,10 +1,8 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
@@ -15,23 +13,13 @@ import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.cluster.ClusterWorkers;
-import dev.pagetwin.checker.model.report.CheckJson;
-import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CoreReport;
-import dev.pagetwin.checker.model.report.ReplaySummary;
-import dev.pagetwin.checker.model.report.html.CheckPage;
-import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
-import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
@@ -49,7 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       a short counterexample ({@link ShrunkFailure}).
  *   <li>Run the implementation's own test suite ({@link SuiteCheck}).
  *   <li>Search the small abstract models exhaustively ({@link CoreCheck}).
- *   <li>Report what was found, and what was and was not tested ({@link RandomCheckSummary}).
+ *   <li>Report what was found, and what was and was not tested ({@link RandomCheckReporter}).
  * </ol>
  *
  * <p>Stages 3 and 4 run only in the self-test. They are skipped if the user has selected presets (named machine
@@ -73,15 +61,12 @@ public final class RandomCheck {
     private final Settings settings;
     private final RunContext context;
 
-    /** The results of the stages so far, which decide the verdict. */
-    private final List<TestResult> tests = new ArrayList<>();
-
     private final long startNanos = System.nanoTime();
 
     /** Selects the known failures, which are reported but do not stop the search. */
     private final Predicate<RandomSearch.FailingRun> isKnown;
 
-    /** See {@link #reviewNotes()}. Set while the report is built. */
+    /** See {@link #reviewNotes()}. */
     private List<String> reviewNotes = List.of();
 
     /** Gives the number of lines that the caller prints besides the summary. See {@link #leaveRoomFor}. */
@@ -159,76 +144,48 @@ public final class RandomCheck {
 
     private RunResult runStages() {
         List<Preset> selectedPresets = PresetSelection.expandNames("--preset", settings.presets());
-        // The schedule lists the runs of the random search. It begins by replaying, on the design, the steps that are
-        // recorded for each seeded bug.
+        // The schedule lists the runs of the random search. It begins with the recorded steps of each seeded bug.
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
+        RandomCheckReporter.Findings findings = runTests(schedule);
+        reviewNotes = findings.search().coverage().reviewNotes();
+
+        // Stage 5: the report.
+        RandomCheckReporter reporter = new RandomCheckReporter(
+                design, /* isUserDesign= */ userDesign != null, settings, selectedPresets, context, startNanos);
+        return reporter.result(findings, linesOfCaller);
+    }
+
+    private RandomCheckReporter.Findings runTests(RunSchedule schedule) {
+        boolean isFullSelfTest = userDesign == null && settings.presets().isEmpty();
+        KnownFailureLog knownFailures = new KnownFailureLog(isKnown);
+
         // Stage 1: the files.
         CexFileReplayer replayer = replayFiles();
-        ReplaySummary fileCounts = replayer.summary();
 
         // Stage 2: the random search.
         RandomSearch search = new RandomSearch(schedule, workers());
-        boolean isFullSelfTest = userDesign == null && settings.presets().isEmpty();
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
-        // This runs the search until its budget is spent, or it finds a failure that is not known.
         BudgetedSearch budgeted = new BudgetedSearch(
-                schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
+                schedule, search, /* testsUserDesign= */ userDesign != null, knownFailures, searchContext);
         RandomSearch.FailingRun found = budgeted.run();
-        ShrunkFailure failure = null;
-        if (found != null) {
-            failure = ShrunkFailure.ofRandomSearch(schedule, found, budgeted::isNew, context);
-        }
+        ShrunkFailure failure =
+                found == null ? null : ShrunkFailure.ofRandomSearch(schedule, found, knownFailures::isNew, context);
 
-        // Stages 3 and 4: the rest of the self-test.
-        SuiteCheck suite = null;
-        if (isFullSelfTest && found == null) {
-            suite = SuiteCheck.run(budgeted, threads(), stageContext(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
+        // Stage 3: the test suite. After a short random search, it runs a correspondingly small share of its tests.
+        String suiteSummary = null;
+        if (isFullSelfTest && failure == null) {
+            RunContext suiteContext = stageContext(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE);
+            SuiteCheck.Result suite =
+                    new SuiteCheck(budgeted.fractionOfDefaultSteps(), knownFailures, threads(), suiteContext).run();
+            suiteSummary = suite.summary();
             failure = ShrunkFailure.ofSuite(suite, compare, context);
         }
+
+        // Stage 4: the small abstract models.
         CoreReport core = isFullSelfTest && failure == null ? checkCore(budgeted) : CoreReport.NONE;
 
-        // Stage 5: the report.
-        if (failure != null) {
-            tests.add(0, failure.testResult());
-            // Each seeded bug builds on the reference implementation. If the reference implementation is broken, the
-            // counterexamples of many seeded bugs no longer fail as recorded. Drop their results, which would bury the
-            // real failure. The last line of the output still counts them.
-            tests.removeAll(replayer.notReproduced());
-        }
-        for (String signature : budgeted.knownFailures()) {
-            tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature)));
-        }
-        reviewNotes = search.coverage().reviewNotes();
-
-        boolean searchedEverything = settings.presets().isEmpty() && failure == null;
-        // After a search of all presets, a known bug that no run has reproduced also counts as untested.
-        List<String> untested =
-                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
-        RandomCheckSummary summary =
-                new RandomCheckSummary(design, /* isUserDesign= */ userDesign != null, selectedPresets);
-        CheckReport report = new CheckReport(
-                design.name(),
-                context.seed(),
-                budgeted.describeBudget(),
-                userDesign == null ? fileCounts : withBugRuns(fileCounts, schedule, search),
-                // The machines of realistic size that the search has tested.
-                schedule.progressAfter(search.runs()).describeStressRuns(),
-                // The small cases that the search has tested exhaustively.
-                schedule.progressAfter(search.runs()).describeExhaustiveRuns(),
-                suite == null ? null : suite.summary(),
-                core,
-                summary.notes(budgeted.extraSteps(), search.coverage(), /* failed= */ failure != null),
-                search.rows(),
-                search.coverage(),
-                failure == null ? null : failure.forReport(),
-                System.nanoTime() - startNanos,
-                /* interrupted= */ context.stop().shouldStop(),
-                untested);
-        List<String> summaryLines = settings.verbose()
-                ? summary.verboseLines(report)
-                : summary.briefLines(
-                        report, schedule.progressAfter(search.runs()).describeOmissions(), linesOfCaller);
-        return result(report, summaryLines, budgeted.throughput());
+        return new RandomCheckReporter.Findings(
+                replayer, schedule, search, budgeted, knownFailures.signatures(), suiteSummary, core, failure);
     }
 
     /**
@@ -251,21 +208,6 @@ public final class RandomCheck {
         return context.withProgress(context.progress().between(from, to));
     }
 
-    /** Adds the report's own results to {@link #tests}, and packs them with the summary, the JSON and the HTML page. */
-    private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
-        CheckReport.Failure failure = report.failure();
-        tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
-        List<RunPage.Found> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
-        return new RunResult(
-                tests,
-                summary,
-                // The report's conclusion does not mention known failures. An empty conclusion makes the last line
-                // count the tests instead, including the known failures.
-                tests.stream().anyMatch(TestResult::isKnownFailure) ? "" : report.conclusion(),
-                CheckJson.of(report),
-                verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
-    }
-
     /**
      * Replays the counterexample files in the user's directory. Without a directory, the self-test replays pagetwin's
      * own files, and each of them must reproduce its seeded bug.
@@ -283,33 +225,7 @@ public final class RandomCheck {
         if (!replayer.readErrors().isEmpty()) {
             throw new BadInput(replayer.readErrors());
         }
-        tests.addAll(replayer.tests());
         return replayer;
-    }
-
-    /**
-     * Returns the counts of replayed files, plus the replays of seeded bugs' steps with which the random search has
-     * begun.
-     */
-    private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
-        // The replays come first in the schedule, and a short search may not get through all of them.
-        int replayed = (int) Math.min(search.runs(), schedule.replayCount());
-        int passed = replayed - search.failedReplays();
-
-        Map<String, Integer> skips = new LinkedHashMap<>(files.skippedByReason());
-        for (SeededBugRun bugRun : SeededBugRun.committed()) {
-            String reason = design.skipReason(bugRun.preset().bounds());
-            if (reason != null) {
-                skips.merge(reason, 1, Integer::sum);
-            }
-        }
-        return new ReplaySummary(
-                files.filesReplayed() + replayed,
-                files.filesAsExpected() + passed,
-                files.unexpectedResults(),
-                files.isReproducedByBugId(),
-                /* ranOnChosenDesign= */ true,
-                skips);
     }
 
     /** The workers that run the random tests: the cluster's workers if there is a cluster, and else local threads. */

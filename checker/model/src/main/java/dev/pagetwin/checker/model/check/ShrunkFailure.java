@@ -55,7 +55,7 @@ record ShrunkFailure(TestResult testResult, CheckReport.Failure forReport) {
      *
      * @param compare what is compared after each step of the reference implementation
      */
-    static @Nullable ShrunkFailure ofSuite(SuiteCheck suite, Compare compare, RunContext context) {
+    static @Nullable ShrunkFailure ofSuite(SuiteCheck.Result suite, Compare compare, RunContext context) {
         PlannedRun failedRun = suite.failedRun();
         RandomSearch.FailingRun found = suite.failure();
         if (failedRun == null || found == null) {

@@ -128,7 +128,6 @@ public final class StepFileRunner {
 
     /** Whether a step has an argument named {@code tag} with this value. */
     private static boolean storesTag(Op op, int tag) {
-        // Raced wraps a step during which another CPU interferes. Unwrap it.
         Op step = Raced.without(op);
         return Ops.kindOf(step).args().stream()
                 .anyMatch(

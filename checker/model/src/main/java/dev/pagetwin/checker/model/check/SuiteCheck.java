@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.explore.engine.WorkerPool;
 import dev.pagetwin.checker.model.random.PlannedRun;
@@ -15,79 +14,86 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the implementation's test suite as a stage of pagetwin's self-test, and holds the result. The stage stops at the
- * first new failure, which is a failure that the user has not listed as known.
- *
- * <p>The suite has parts, such as snapshots and large machines. To <em>plan</em> a part is to build its list of test
- * runs. The part for core mm is left out, because the random search of {@code check} has already covered it.
- *
- * @param summary a text that lists the parts that have run
- * @param failedRun the run that has failed, or null
- * @param failure that run's failure, or null
+ * Runs the implementation's test suite as a stage of pagetwin's self-test. The suite has <em>parts</em>, such as
+ * snapshots and large machines, and each part plans a list of test runs. The stage stops at the first new failure,
+ * which is a failure that the user has not listed as known.
  */
-record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@Nullable FailingRun failure) {
-    /**
-     * The result of one planned run.
-     *
-     * @param hasRun false if the user has interrupted the check before this run began
-     * @param isNew whether the run has failed, and the failure is not already known
-     */
-    private record Outcome(boolean hasRun, RandomSearch.@Nullable FailingRun failure, boolean isNew) {}
+final class SuiteCheck {
+    /** The part for core mm is left out, because the random search of {@code check} has already covered it. */
+    private static final List<SuitePart> PARTS = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
+
+    /** The share of each part's runs to execute, from 0 to 1. A short check executes only some. */
+    private final double fraction;
+
+    private final KnownFailureLog knownFailures;
+    private final int threads;
+    private final RunContext context;
 
     /**
-     * Plans the parts in parallel, and then runs them one after the other.
+     * The result of the stage.
      *
-     * @param search the random search that ran before the suite. If it ran only a fraction of its default steps, the
-     *     suite executes the same fraction of each part's runs
+     * @param summary a text that lists the parts that have run
+     * @param failedRun the run that has failed, or null
+     * @param failure that run's failure, or null
      */
-    static SuiteCheck run(BudgetedSearch search, int threads, RunContext context) {
-        List<SuitePart> parts = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
-        context.progress().at("planning the suite", 0, parts.size());
-        // inOrder runs the tasks in parallel, and returns a supplier for the result of each, in the tasks' order.
-        List<Supplier<List<PlannedRun>>> plans = WorkerPool.inOrder(
-                threads,
-                parts.size(),
-                index -> planUnlessStopped(parts.get(index), context),
-                /* isLast= */ plan -> false);
+    record Result(String summary, @Nullable PlannedRun failedRun, RandomSearch.@Nullable FailingRun failure) {}
+
+    /** How one run has ended. A run is skipped if the user has interrupted the check before it began. */
+    private enum Status {
+        PASSED,
+        KNOWN_FAILURE,
+        NEW_FAILURE,
+        SKIPPED
+    }
+
+    /** The status of one run, and its failure if it has failed. */
+    private record Outcome(Status status, RandomSearch.@Nullable FailingRun failure) {}
+
+    SuiteCheck(double fraction, KnownFailureLog knownFailures, int threads, RunContext context) {
+        this.fraction = fraction;
+        this.knownFailures = knownFailures;
+        this.threads = threads;
+        this.context = context;
+    }
+
+    /** Runs the parts one after the other. */
+    Result run() {
+        List<Supplier<List<PlannedRun>>> plans = planPartsInParallel();
         StringJoiner summary = new StringJoiner(", ");
-        for (SuitePart part : parts) {
-            context.progress().at("testing " + subject(part), parts.indexOf(part), parts.size());
-            List<PlannedRun> planned = plans.get(parts.indexOf(part)).get();
-            List<PlannedRun> runs = pickEvenly(planned, search.fractionOfDefaultSteps());
-            int done = 0;
-            // Run in parallel, and start no further run after a new failure.
-            List<Supplier<Outcome>> results = WorkerPool.inOrder(
-                    threads,
-                    runs.size(),
-                    index -> execute(runs.get(index), search, context.stop()),
-                    /* isLast= */ Outcome::isNew);
-            for (Supplier<Outcome> result : results) {
+        for (int i = 0; i < PARTS.size(); i++) {
+            SuitePart part = PARTS.get(i);
+            context.progress().at("testing " + nameForUser(part), i, PARTS.size());
+            List<PlannedRun> planned = plans.get(i).get();
+            List<PlannedRun> picked = pickEvenly(planned, fraction);
+            int runsDone = 0;
+            for (Supplier<Outcome> result : executeInParallel(picked)) {
                 Outcome outcome = result.get();
                 RandomSearch.FailingRun failure = outcome.failure();
-                if (!outcome.hasRun()) {
+                if (outcome.status() == Status.SKIPPED) {
                     break;
                 }
-                if (outcome.isNew()) {
-                    return new SuiteCheck(summary.toString(), /* failedRun= */ runs.get(done), failure);
+                if (outcome.status() == Status.NEW_FAILURE) {
+                    return new Result(summary.toString(), /* failedRun= */ picked.get(runsDone), failure);
                 }
                 if (failure != null) {
-                    search.addKnown(failure);
+                    knownFailures.add(failure);
                 }
-                done++;
+                runsDone++;
             }
-            summary.add(describePart(part, done, planned.size()));
+            summary.add(describePart(part, runsDone, planned.size()));
         }
-        return new SuiteCheck(summary.toString(), /* failedRun= */ null, /* failure= */ null);
+        return new Result(summary.toString(), /* failedRun= */ null, /* failure= */ null);
     }
 
-    private static List<PlannedRun> planUnlessStopped(SuitePart part, RunContext context) {
+    /** Returns the runs of each part. A supplier gives a part's runs, or rethrows what the planning has thrown. */
+    private List<Supplier<List<PlannedRun>>> planPartsInParallel() {
+        context.progress().at("planning the suite", 0, PARTS.size());
+        return WorkerPool.inOrder(
+                threads, PARTS.size(), index -> planUnlessStopped(PARTS.get(index)), /* isLast= */ plan -> false);
+    }
+
+    private List<PlannedRun> planUnlessStopped(SuitePart part) {
         return context.stop().shouldStop() ? List.of() : part.runs(context.seed());
-    }
-
-    /** A phrase such as "snapshots (3 of 12 runs)", or "snapshots (12 runs)" if all were done. */
-    private static String describePart(SuitePart part, int runsDone, int runsPlanned) {
-        String share = runsDone < runsPlanned ? runsDone + " of " : "";
-        return subject(part) + " (" + share + Phrases.count(runsPlanned, "run") + ")";
     }
 
     /** Picks a fraction (0 to 1) of the runs, evenly spaced. For example, 0.25 of 12 runs are the runs 0, 4 and 8. */
@@ -98,16 +104,34 @@ record SuiteCheck(String summary, @Nullable PlannedRun failedRun, RandomSearch.@
                 .toList();
     }
 
-    private static Outcome execute(PlannedRun run, BudgetedSearch search, Stop stop) {
-        if (stop.shouldStop()) {
-            return new Outcome(/* hasRun= */ false, /* failure= */ null, /* isNew= */ false);
+    /** Returns the outcomes in the order of the runs. No further run starts after a new failure. */
+    private List<Supplier<Outcome>> executeInParallel(List<PlannedRun> runs) {
+        return WorkerPool.inOrder(
+                threads,
+                runs.size(),
+                index -> execute(runs.get(index)),
+                /* isLast= */ (Outcome outcome) -> outcome.status() == Status.NEW_FAILURE);
+    }
+
+    private Outcome execute(PlannedRun run) {
+        if (context.stop().shouldStop()) {
+            return new Outcome(Status.SKIPPED, /* failure= */ null);
         }
         RandomSearch.FailingRun failure = run.execute();
-        return new Outcome(/* hasRun= */ true, failure, /* isNew= */ failure != null && search.isNew(failure));
+        if (failure == null) {
+            return new Outcome(Status.PASSED, /* failure= */ null);
+        }
+        return new Outcome(knownFailures.isNew(failure) ? Status.NEW_FAILURE : Status.KNOWN_FAILURE, failure);
+    }
+
+    /** A phrase such as "snapshots (3 of 12 runs)", or "snapshots (12 runs)" if all were done. */
+    private static String describePart(SuitePart part, int runsDone, int runsPlanned) {
+        String share = runsDone < runsPlanned ? runsDone + " of " : "";
+        return nameForUser(part) + " (" + share + Phrases.count(runsPlanned, "run") + ")";
     }
 
     /** The name of a part in the output, in words that a user understands without knowing the implementation. */
-    private static String subject(SuitePart part) {
+    private static String nameForUser(SuitePart part) {
         return switch (part) {
             case TAG_STORES -> "other stores of tags";
             case HOOK_ADAPTERS -> "sample designs";

@@ -42,7 +42,7 @@ final class TableFile {
     private int reusedRows;
 
     /** The JSON form of a finished search, with the memory and the time that it took. */
-    private record Saved(SearchResult outcome, long bytes, long nanos) {}
+    private record SavedResult(SearchResult outcome, long bytes, long nanos) {}
 
     /** @param requiresEveryOperation whether a search must have run every operation that it enables at least once */
     TableFile(Path file, Design design, boolean requiresEveryOperation) {
@@ -93,7 +93,7 @@ final class TableFile {
     @Nullable
     ExplorationResult reuseSavedRow(ExplorationSettings settings) {
         Path source = savedFile(settings);
-        Saved saved = source == null || !Files.isRegularFile(source) ? null : read(source);
+        SavedResult saved = source == null || !Files.isRegularFile(source) ? null : read(source);
         if (saved == null) {
             return null;
         }
@@ -105,9 +105,9 @@ final class TableFile {
     }
 
     /** Reads a saved result. Returns null if the file is damaged, so that the search runs again. */
-    private static @Nullable Saved read(Path source) {
+    private static @Nullable SavedResult read(Path source) {
         try {
-            Saved saved = new Gson().fromJson(Files.readString(source), Saved.class);
+            SavedResult saved = new Gson().fromJson(Files.readString(source), SavedResult.class);
             return saved == null || saved.outcome() == null ? null : saved;
         } catch (IOException | JsonParseException damaged) {
             return null;
@@ -128,7 +128,7 @@ final class TableFile {
         boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
                 || row.outcome().distinct() > row.settings().maxStates();
         if (target != null && finished && row.failingSteps() == null) {
-            Output.write(target, new Gson().toJson(new Saved(row.outcome(), row.peakBytes(), row.nanos())));
+            Output.write(target, new Gson().toJson(new SavedResult(row.outcome(), row.peakBytes(), row.nanos())));
         }
         Output.write(file, table.text(presetsNotSearched));
     }

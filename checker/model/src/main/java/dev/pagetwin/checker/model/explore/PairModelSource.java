@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.spec.preset.Preset;
@@ -40,7 +41,7 @@ public record PairModelSource(
         Preset named = Presets.get(preset);
         DesignName wanted = design;
         Preset fitting = profileDesign.bug() == null
-                ? DesignPresets.forExhaustiveSearch(named, profileDesign.design())
+                ? PresetVariants.forExhaustiveSearch(named, profileDesign.design())
                 : DesignPresets.withProfileOfDesign(named, profileDesign.design());
         ExplorationSettings unbounded = new ExplorationSettings(
                 fitting,

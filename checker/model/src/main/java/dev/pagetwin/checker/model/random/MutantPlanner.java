@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.random;
 
-import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -48,7 +48,7 @@ record MutantPlanner(RunSchedule schedule, boolean testsRejections) {
      */
     private static Preset choosePreset(PlannedRun parent, RandomNumbers choices) {
         if (choices.oneIn(WIDENED_ONE_IN) && !ModelSize.isLarge(parent.preset().bounds())) {
-            return DesignPresets.widened(parent.preset());
+            return PresetVariants.widened(parent.preset());
         }
         return parent.preset();
     }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.random;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.random.generate.ActivityRun;
 import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
@@ -147,7 +148,7 @@ public final class RunSchedule {
             boolean isFullSearch) {
         // The variants of a preset differ in their numbers of tag values and granules.
         Function<Preset, List<Preset>> variants =
-                preset -> usesPresetsAsGiven ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
+                preset -> usesPresetsAsGiven ? List.of(preset) : PresetVariants.forRandomRuns(preset, design);
         this.cpuChooser = new CpuChooser(design, /* varies= */ !usesPresetsAsGiven);
         this.mutates = isFullSearch;
 

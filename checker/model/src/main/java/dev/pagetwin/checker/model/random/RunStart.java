@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.random;
 
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
@@ -39,7 +40,7 @@ final class RunStart {
         this.variants = new ArrayList<>(variants);
         if (!ops.isEmpty() && !ModelSize.isLarge(preset.bounds())) {
             // Add a variant whose machine is slightly larger, and in which any operation may follow the first steps.
-            this.variants.add(DesignPresets.widened(variants.get(0)));
+            this.variants.add(PresetVariants.widened(variants.get(0)));
         }
     }
 

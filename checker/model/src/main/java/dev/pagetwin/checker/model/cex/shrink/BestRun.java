@@ -1,45 +1,26 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Holds the simplest failing run that the {@link Minimiser} has found so far while shrinking.
  *
- * <p>The minimiser edits the steps of this run, and {@link #offer offers} the result as a <em>candidate</em>. This
- * class runs the candidate, and accepts it if it has the same failure and a smaller {@link RunComplexity} (it is
- * shorter or simpler). Each run of a candidate is one <em>trial</em>, and counts against the budget.
- *
- * <p>An edit can make later steps impossible. The specification <em>rejects</em> such a step, which then has no effect.
- * Rejected steps are dropped from each candidate.
+ * <p>The minimiser edits the steps of this run, and {@link #offer offers} the result as a <em>candidate</em>. The
+ * candidate becomes the best run if it has the same failure and a smaller {@link RunComplexity}, for example fewer
+ * steps. Late in its work, the minimiser adds two more criteria: {@link #avoidRareCalls} and
+ * {@link #avoidOverlappingCalls}.
  */
 final class BestRun {
     /** A run with at most this many steps is short enough for the edits that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
-    /** Longer candidates are not remembered, so that long runs do not fill the memory. */
-    private static final int MAX_REMEMBERED_LENGTH = 64;
+    /** Runs the candidates within the budget, and skips those that were refused before. */
+    private final CandidateRunner runner;
 
-    /** Runs a list of steps on the specification and the implementation. */
-    private final Trial trial;
-
-    private final FailureIdentity wantedFailure;
     /** Rates how simple steps are, for the {@link RunComplexity}. */
     private final SimplicityRanking simplicity;
-
-    private final ShrinkBudget budget;
-
-    /** Candidates that were not accepted, so that they are not run again. */
-    private final Set<List<Op>> refused = new HashSet<>();
-
-    private long trials;
-    private boolean isOutOfBudget;
 
     /** Set by {@link #avoidOverlappingCalls}. */
     private boolean countsOverlappingCalls;
@@ -53,36 +34,87 @@ final class BestRun {
     /** The complexity of {@link #run}. */
     private RunComplexity complexity;
 
-    /**
-     * Starts with {@code ops} as the best run. Running them is the first trial, and they must have the wanted failure.
-     */
+    /** Starts with {@code ops} as the best run. They must have the wanted failure. */
     BestRun(
             List<Op> ops,
             Trial trial,
             FailureIdentity wantedFailure,
             SimplicityRanking simplicity,
             ShrinkBudget budget) {
-        this.trial = trial;
-        this.wantedFailure = wantedFailure;
+        this.runner = new CandidateRunner(trial, wantedFailure, budget);
         this.simplicity = simplicity;
-        this.budget = budget;
-        this.trials = 1;
-        this.run = trial.run(ops);
-        if (!hasWantedFailure(wantedFailure, run)) {
-            throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
-        }
+        this.run = runner.runOriginal(ops);
         this.complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
-        dropRejectedStepsOfBestRun();
+        adopt(runner.dropRejectedSteps(run));
     }
 
     /**
-     * From now on, overlapping calls count in the complexity. Two calls overlap if one starts before the other has
-     * ended. If two runs are otherwise equally simple, the run with fewer overlapping calls wins.
+     * Makes the candidate the best run if it has the same failure and a smaller complexity. Returns whether it did.
+     * Steps that the edit has made impossible, so that the specification rejects them, are dropped first.
      */
-    void avoidOverlappingCalls() {
-        countsOverlappingCalls = true;
-        complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
-        refused.clear();
+    boolean offer(List<Op> candidate) {
+        if (candidate.isEmpty() || candidate.equals(ops())) {
+            return false;
+        }
+        Run failing = runner.runIfSameFailure(candidate);
+        if (failing == null) {
+            return false;
+        }
+        Run cleaned = runner.dropRejectedSteps(failing);
+        if (!isBetter(cleaned.ops())) {
+            runner.rememberAsRefused(candidate);
+            return false;
+        }
+        adopt(cleaned);
+        return true;
+    }
+
+    private boolean isBetter(List<Op> steps) {
+        boolean isSimpler = complexityOf(steps).compareTo(complexity) < 0;
+        boolean hasMoreRareCalls = avoidsRareCalls && CommonCalls.countRare(steps) > CommonCalls.countRare(ops());
+        return isSimpler && !hasMoreRareCalls;
+    }
+
+    /** Offers the best run with another step at this index. */
+    boolean offerWithStepReplaced(int index, Op step) {
+        return offer(StepEdits.with(ops(), index, step));
+    }
+
+    /**
+     * Like {@link #offer}, but accepts a candidate for having fewer {@linkplain #avoidRareCalls rare calls}, even if it
+     * is longer. One system call can take several steps. The candidate may have up to {@code maxSteps} steps, but no
+     * more system calls than the best run.
+     */
+    boolean offerWithFewerRareCalls(List<Op> candidate, int maxSteps) {
+        Run failing = runner.runIfSameFailure(candidate);
+        if (failing == null) {
+            return false;
+        }
+        Run cleaned = runner.dropRejectedSteps(failing);
+        List<Op> steps = cleaned.ops();
+        boolean isAcceptable = steps.size() <= maxSteps
+                && CommonCalls.countRare(steps) < CommonCalls.countRare(ops())
+                && countCalls(steps) <= countCalls(ops());
+        if (!isAcceptable) {
+            return false;
+        }
+        adopt(cleaned);
+        // The best run may have grown, so a candidate that was refused as too long may now be better.
+        runner.forgetRefusals();
+        return true;
+    }
+
+    private long countCalls(List<Op> steps) {
+        return simplicity.groupIntoCalls(steps).count();
+    }
+
+    private void adopt(Run better) {
+        run = better;
+        complexity = complexityOf(better.ops());
+    }
+
+    private RunComplexity complexityOf(List<Op> steps) {
+        return RunComplexity.of(steps, simplicity, countsOverlappingCalls);
     }
 
     /**
@@ -92,7 +124,17 @@ final class BestRun {
     void avoidRareCalls() {
         avoidsRareCalls = true;
         // offerWithFewerRareCalls() may accept a candidate that offer() has refused as too long.
-        refused.clear();
+        runner.forgetRefusals();
+    }
+
+    /**
+     * From now on, overlapping calls count in the complexity. Two calls overlap if one starts before the other has
+     * ended. If two runs are otherwise equally simple, the run with fewer overlapping calls wins.
+     */
+    void avoidOverlappingCalls() {
+        countsOverlappingCalls = true;
+        complexity = complexityOf(ops());
+        runner.forgetRefusals();
     }
 
     /** Whether any calls overlap. Always false before {@link #avoidOverlappingCalls}. */
@@ -100,20 +142,12 @@ final class BestRun {
         return complexity.overlaps() > 0;
     }
 
-    private static boolean hasWantedFailure(FailureIdentity wanted, Run run) {
-        return wanted.matches(run.divergence());
-    }
-
-    private void dropRejectedStepsOfBestRun() {
-        Run cleanedRun = dropRejectedSteps(run);
-        if (cleanedRun != run) {
-            run = cleanedRun;
-            complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
-        }
-    }
-
     List<Op> ops() {
         return run.ops();
+    }
+
+    Op step(int index) {
+        return run.ops().get(index);
     }
 
     int size() {
@@ -129,124 +163,13 @@ final class BestRun {
         return run;
     }
 
+    /** How many lists of steps have been run. */
     long trials() {
-        return trials;
+        return runner.trials();
     }
 
     /** Whether the budget has run out; nothing is accepted any more. */
     boolean isOutOfBudget() {
-        return isOutOfBudget;
-    }
-
-    /**
-     * Makes the candidate, without its rejected steps, the best run if it has the same failure and a smaller
-     * complexity. Returns whether it did.
-     */
-    boolean offer(List<Op> candidate) {
-        if (candidate.isEmpty() || candidate.equals(ops()) || refused.contains(candidate)) {
-            return false;
-        }
-        Run found = runIfSameFailure(candidate);
-        if (found == null) {
-            return false;
-        }
-        Run cleanedRun = dropRejectedSteps(found);
-        RunComplexity candidateComplexity = RunComplexity.of(cleanedRun.ops(), simplicity, countsOverlappingCalls);
-        boolean hasMoreRareCalls =
-                avoidsRareCalls && CommonCalls.countRare(cleanedRun.ops()) > CommonCalls.countRare(ops());
-        boolean isSmaller = candidateComplexity.compareTo(complexity) < 0;
-        if (!isSmaller || hasMoreRareCalls) {
-            rememberAsRefused(candidate);
-            return false;
-        }
-        run = cleanedRun;
-        complexity = candidateComplexity;
-        return true;
-    }
-
-    /**
-     * Like {@link #offer}, but accepts a candidate for having fewer rare calls, whatever its complexity. The candidate
-     * may have more steps than the best run, up to {@code maxSteps}. It must not have more system calls; one system
-     * call can take several steps.
-     */
-    boolean offerWithFewerRareCalls(List<Op> candidate, int maxSteps) {
-        Run found = runIfSameFailure(candidate);
-        if (found == null) {
-            return false;
-        }
-        Run cleanedRun = dropRejectedSteps(found);
-        List<Op> steps = cleanedRun.ops();
-        if (steps.size() > maxSteps) {
-            return false;
-        }
-        boolean hasFewerRareCalls = CommonCalls.countRare(steps) < CommonCalls.countRare(ops());
-        if (!hasFewerRareCalls || countCalls(steps) > countCalls(ops())) {
-            return false;
-        }
-        run = cleanedRun;
-        complexity = RunComplexity.of(steps, simplicity, countsOverlappingCalls);
-        // The best run may have grown, so a candidate that was refused as too long may now be smaller.
-        refused.clear();
-        return true;
-    }
-
-    private long countCalls(List<Op> steps) {
-        return simplicity.groupIntoCalls(steps).count();
-    }
-
-    /** Runs the candidate; null unless it has the same failure. */
-    private @Nullable Run runIfSameFailure(List<Op> candidate) {
-        if (isOutOfBudget || refused.contains(candidate)) {
-            return null;
-        }
-        if (trials == budget.trials() || budget.stop().shouldStop()) {
-            isOutOfBudget = true;
-            return null;
-        }
-        trials++;
-        Run found = trial.run(candidate);
-        if (hasWantedFailure(wantedFailure, found)) {
-            return found;
-        }
-        rememberAsRefused(candidate);
-        return null;
-    }
-
-    /**
-     * Remembers a refused candidate. Normally the best run only gets smaller, so the candidate would be refused again.
-     * A method that lets the best run grow, or changes how runs are ranked, must clear {@link #refused}.
-     */
-    private void rememberAsRefused(List<Op> candidate) {
-        if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
-            refused.add(List.copyOf(candidate));
-        }
-    }
-
-    /**
-     * Returns the run without its rejected steps, and repeats that until no step is rejected. Stops early, with the
-     * latest failing run, if the failure disappears or the budget runs out.
-     */
-    private Run dropRejectedSteps(Run found) {
-        Run shortest = found;
-        while (true) {
-            List<Op> rest = withoutRejected(shortest);
-            Run next = rest.size() < shortest.ops().size() ? runIfSameFailure(rest) : null;
-            if (next == null) {
-                return shortest;
-            }
-            shortest = next;
-        }
-    }
-
-    /** Returns the steps of a run without the rejected steps. The last step, which fails, always stays. */
-    static List<Op> withoutRejected(Run run) {
-        List<Op> rest = new ArrayList<>();
-        int last = run.ops().size() - 1;
-        for (int i = 0; i <= last; i++) {
-            if (i == last || !(run.results().get(i) instanceof Result.Rejected)) {
-                rest.add(run.ops().get(i));
-            }
-        }
-        return rest;
+        return runner.isOutOfBudget();
     }
 }

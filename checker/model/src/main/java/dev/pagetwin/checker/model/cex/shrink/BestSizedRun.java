@@ -22,8 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class BestSizedRun {
     /**
-     * A run counts as clearly smaller once its size has fallen by a fifth. The budget is renewed only then, so the
-     * number of renewals grows only with the logarithm of the size.
+     * The budget is renewed once the size has fallen by a fifth. So the number of renewals grows only with the
+     * logarithm of the size.
      */
     private static final int REQUIRED_GAIN_DIVISOR = 5;
 
@@ -51,6 +51,8 @@ final class BestSizedRun {
     /** The size of the best run when it last became clearly smaller. */
     private long sizeAtLastProgress;
 
+    private long adoptions;
+
     BestSizedRun(
             SizedRun failing,
             Design design,
@@ -69,7 +71,12 @@ final class BestSizedRun {
         this.budget = budget;
     }
 
-    /** The best run so far. Each adopted candidate makes this a new object. */
+    /** How many candidates have been adopted so far. */
+    long adoptions() {
+        return adoptions;
+    }
+
+    /** The best run so far. */
     SizedRun run() {
         return best;
     }
@@ -92,6 +99,7 @@ final class BestSizedRun {
             return false;
         }
         best = new SizedRun(candidate.bounds(), withoutRejectedSteps(candidate.bounds(), run));
+        adoptions++;
         long requiredGain = sizeAtLastProgress / REQUIRED_GAIN_DIVISOR;
         boolean isClearlySmaller = sizeOf(best) < sizeAtLastProgress - requiredGain;
         if (isClearlySmaller) {
@@ -103,7 +111,7 @@ final class BestSizedRun {
 
     /** Returns the steps of a failing run without the rejected steps. If that loses the failure, returns all steps. */
     private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
-        List<Op> rest = BestRun.withoutRejected(run);
+        List<Op> rest = CandidateRunner.withoutRejected(run);
         Run shorterRun = rest.size() < run.ops().size() ? runIfSameFailure(new SizedRun(bounds, rest)) : null;
         return shorterRun == null ? run.ops() : shorterRun.ops();
     }

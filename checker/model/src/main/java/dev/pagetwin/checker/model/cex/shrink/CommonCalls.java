@@ -31,7 +31,10 @@ import java.util.Set;
  * Minimiser} tries this replacement when no other edit helps.
  */
 final class CommonCalls {
-    /** The calls and accesses of an ordinary program; all others are rare. A {@code Bulk} step is a whole call. */
+    /**
+     * The calls and memory accesses of an ordinary program; all others are rare. {@code Stg} stores a tag. The
+     * {@code Bulk} operations do a whole call in a single step.
+     */
     private static final Set<Class<? extends Op>> COMMON = Set.of(
             Mmap.class,
             Munmap.class,
@@ -60,6 +63,7 @@ final class CommonCalls {
         return ops.stream().filter(CommonCalls::isRare).count();
     }
 
+    /** Whether a step is an uncommon action of a program. The kernel's own steps, such as reclaim, never count. */
     private static boolean isRare(Op op) {
         OpKind kind = Ops.kindOf(op);
         return kind.actor() == Actor.PROGRAM && !COMMON.contains(kind.type());
@@ -80,28 +84,14 @@ final class CommonCalls {
         return false;
     }
 
-    /**
-     * Removes all steps of the rare call, and inserts a munmap or exit instead. Steps of other calls may lie between
-     * the removed steps. So it tries each position from that of the last removed step back to that of the first.
-     */
+    /** Removes the call to which a step belongs, and tries each munmap and exit in its place. */
     private boolean replace(BestRun best, int rareStep, int maxSteps) {
-        List<Op> ops = best.ops();
-        // For each step, the index of the first step of its call.
-        List<Integer> callStartOfStep = simplicity.groupIntoCalls(ops).firstSteps();
-        int callStart = callStartOfStep.get(rareStep);
-        List<Op> otherSteps = new ArrayList<>();
-        // Positions are indices in otherSteps. Nothing is removed before callStart, so that is a position too.
-        int lastPosition = 0;
-        for (int step = 0; step < ops.size(); step++) {
-            if (callStartOfStep.get(step) == callStart) {
-                lastPosition = otherSteps.size();
-            } else {
-                otherSteps.add(ops.get(step));
-            }
-        }
-        for (int position = lastPosition; position >= callStart; position--) {
-            for (List<Op> unmapping : unmappingCalls(otherSteps.subList(0, position), StepEdits.idsUsedBy(ops))) {
-                List<Op> candidate = new ArrayList<>(otherSteps);
+        List<Id> ids = StepEdits.idsUsedBy(best.ops());
+        Remainder remainder = withoutCallOf(rareStep, best.ops());
+        for (int position = remainder.lastGap(); position >= remainder.firstGap(); position--) {
+            Machine machine = stateAfter(remainder.steps().subList(0, position));
+            for (List<Op> unmapping : unmappingCalls(machine, ids)) {
+                List<Op> candidate = new ArrayList<>(remainder.steps());
                 candidate.addAll(position, unmapping);
                 if (best.offerWithFewerRareCalls(candidate, maxSteps)) {
                     return true;
@@ -112,16 +102,44 @@ final class CommonCalls {
     }
 
     /**
-     * Lists the munmaps, and then the exits, that can run after the steps {@code before}. Each call is a list of steps.
-     * A munmap covers either one page or the whole address space.
+     * The steps that remain when a call is removed, and the indices at which its first and its last step were taken
+     * out. For example, removing the steps X of a call from [a, X, b, X, c] leaves [a, b, c], with gaps at 1 and 2.
+     */
+    private record Remainder(List<Op> steps, int firstGap, int lastGap) {}
+
+    private Remainder withoutCallOf(int rareStep, List<Op> ops) {
+        // For each step, the index of the first step of its call.
+        List<Integer> callStartOfStep = simplicity.groupIntoCalls(ops).firstSteps();
+        int rareCallStart = callStartOfStep.get(rareStep);
+        List<Op> remaining = new ArrayList<>();
+        int lastGap = 0;
+        for (int step = 0; step < ops.size(); step++) {
+            boolean isInRareCall = callStartOfStep.get(step) == rareCallStart;
+            if (isInRareCall) {
+                lastGap = remaining.size();
+            } else {
+                remaining.add(ops.get(step));
+            }
+        }
+        return new Remainder(remaining, /* firstGap= */ rareCallStart, lastGap);
+    }
+
+    /** The specification's state after these steps. */
+    private Machine stateAfter(List<Op> steps) {
+        Machine machine = Machine.boot(bounds);
+        for (Op op : steps) {
+            machine = op.apply(machine).machine();
+        }
+        return machine;
+    }
+
+    /**
+     * Lists the munmaps, and then the exits, that can run in this state. Each call is a list of steps. A munmap covers
+     * either one page or the whole address space.
      *
      * @param ids the processes and addresses to try; other ids, such as frames, are ignored
      */
-    private List<List<Op>> unmappingCalls(List<Op> before, List<Id> ids) {
-        Machine machine = Machine.boot(bounds);
-        for (Op op : before) {
-            machine = op.apply(machine).machine();
-        }
+    private List<List<Op>> unmappingCalls(Machine machine, List<Id> ids) {
         List<List<Op>> munmaps = new ArrayList<>();
         List<List<Op>> exits = new ArrayList<>();
         for (Id process : ids) {
@@ -131,7 +149,7 @@ final class CommonCalls {
                         munmaps.add(withZaps(new Munmap(mm, va, /* len= */ 1), mm, machine));
                     }
                 }
-                munmaps.add(withZaps(new Munmap(mm, Va.of(0), bounds.vas()), mm, machine));
+                munmaps.add(withZaps(new Munmap(mm, Va.of(0), /* len= */ bounds.vas()), mm, machine));
                 exits.add(withZaps(new Exit(mm), mm, machine));
             }
         }
@@ -143,15 +161,21 @@ final class CommonCalls {
 
     /** Returns the call, followed by the zap steps that clear its PTEs. Empty if the call cannot begin. */
     private List<Op> withZaps(Op call, MmId mm, Machine before) {
-        List<Op> steps = new ArrayList<>();
-        Machine machine = before;
-        Op next = call;
-        // guard() is null if the specification allows the step. The size limit leaves room for a zap of every address.
-        while (next.guard(machine) == null && steps.size() <= bounds.vas() + 1) {
-            steps.add(next);
-            machine = next.apply(machine).machine();
-            next = new Zap(mm);
+        if (!isAllowed(call, before)) {
+            return List.of();
+        }
+        List<Op> steps = new ArrayList<>(List.of(call));
+        Machine machine = call.apply(before).machine();
+        Op zap = new Zap(mm);
+        // The limit is only a safeguard: it leaves room for a zap of every address.
+        for (int zaps = 0; zaps <= bounds.vas() && isAllowed(zap, machine); zaps++) {
+            steps.add(zap);
+            machine = zap.apply(machine).machine();
         }
         return steps;
+    }
+
+    private static boolean isAllowed(Op op, Machine machine) {
+        return op.guard(machine) == null;
     }
 }

@@ -19,13 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * methods return whether any run was accepted.
  */
 final class InsertionPass {
-    /**
-     * How many values of each argument are tried when a step is inserted. This does not limit an <em>id</em>, an
-     * argument that names an object such as a process or a frame.
-     */
+    /** When a step is inserted, an argument such as a length or a tag gets only its simplest value. */
     private static final int VALUES_FOR_INSERTION = 1;
 
-    /** The same for a step that replaces a pair of steps. Two is enough for both values of a boolean. */
+    /** When a step replaces two others, such an argument gets two values. That covers both values of a boolean. */
     private static final int VALUES_FOR_PAIR = 2;
 
     private final Bounds bounds;
@@ -101,8 +98,8 @@ final class InsertionPass {
     }
 
     /**
-     * Lists the steps to try. An id argument, such as a process or a frame, gets each id that {@code ops} use. Any
-     * other argument gets its {@code valuesPerArgument} simplest values.
+     * Lists the steps to try. An argument that names an object, such as a process or a frame, gets each such object
+     * that {@code ops} use. Any other argument gets its {@code valuesPerArgument} simplest values.
      */
     private List<Op> candidateSteps(List<Op> ops, int valuesPerArgument) {
         List<Id> ids = StepEdits.idsUsedBy(ops);

@@ -37,7 +37,7 @@ final class MachineShrinker {
         renumber();
         MachineDimension.ALL.forEach(this::lowerBound);
         while (canHalveContpteBlocks(best.bounds())) {
-            boolean isAccepted = best.offer(best.run().withHalvedBlocks());
+            boolean isAccepted = best.offer(BlockHalver.halve(best.run()));
             if (!isAccepted) {
                 break;
             }
@@ -82,7 +82,7 @@ final class MachineShrinker {
             // skipReason() is null if the design supports a machine with these bounds.
             boolean isAccepted = lower != null
                     && design.skipReason(lower) == null
-                    && best.offer(best.run().fittedTo(lower));
+                    && best.offer(StepFitter.fit(best.run(), lower));
             if (!isAccepted) {
                 tooLow = tried;
             }

@@ -52,7 +52,7 @@ public final class Minimiser {
         InsertionPass insertion = new InsertionPass(bounds, simplicity);
         List<ShrinkPass> cheap = List.of(
                 RemovalPasses::removeChunks,
-                ArgumentPasses::simplifyRaces,
+                RacePass::simplifyRaces,
                 RenumberingPasses::renumberByFirstUse,
                 RenumberingPasses::mergeOrExchangeIds,
                 arguments::changeSingleArguments,

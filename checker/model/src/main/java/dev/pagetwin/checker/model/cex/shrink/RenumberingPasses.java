@@ -127,20 +127,19 @@ final class RenumberingPasses {
     }
 
     /**
-     * Returns the ids that may replace this id: the lower ids of its type that are in use, and the first lower id that
-     * is not. One unused id is enough, since the others would give equivalent runs. If p0 and p3 are in use, the result
-     * for p5 is p0, p1, p3.
+     * Returns the ids that may replace this id. If p0 and p3 are in use, the result for p5 is p0, p1, p3: the lower
+     * ids that are in use, and the first that is not. The other unused ids would give equivalent runs.
      */
     private static List<Id> lowerIds(Id id, List<Id> used) {
         List<Id> lower = new ArrayList<>();
-        boolean hasUnusedId = false;
+        boolean hasAddedUnusedId = false;
         for (int index = 0; index < id.index(); index++) {
             Id other = withIndex(id, index);
             if (used.contains(other)) {
                 lower.add(other);
-            } else if (!hasUnusedId) {
+            } else if (!hasAddedUnusedId) {
                 lower.add(other);
-                hasUnusedId = true;
+                hasAddedUnusedId = true;
             }
         }
         return lower;

@@ -22,19 +22,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Defines which argument values and which steps count as simpler, for shrinking. The <em>rank</em> of a value is its
- * position among the argument's values, and rank 0 is the simplest. An <em>id</em> is a value that names an object,
- * such as a process or a page frame.
+ * Tells the shrinker which values of an argument are simpler than others, and in which order it should put steps.
+ *
+ * <p>The <em>rank</em> of a value is its position among the argument's values, and rank 0 is the simplest. For example,
+ * {@code tag=0} has rank 0, and {@code tag=3} has rank 3.
  */
 final class SimplicityRanking {
     /** For these arguments the last value is the simplest, since examples read best on tagged, writable memory. */
     private static final Set<String> RANKED_IN_REVERSE = Set.of("mte", "prot");
 
-    /**
-     * The first steps of calls that take several steps. They sort after all other operations, so that no other step of
-     * the process is sorted between such a first step and the rest of its call.
-     */
-    private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
+    /** The argument that makes allocations fail while a step saves tags. */
+    private static final String FAILING_ALLOCATIONS = "tagalloc";
+
+    /** The argument that names the process of a step. */
+    private static final String PROCESS = "mm";
+
+    /** The operations that only begin a call. For example, munmap is followed by one step for each PTE to clear. */
+    private static final Set<Class<? extends Op>> CALL_BEGINNINGS =
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
     private final Bounds bounds;
@@ -46,22 +50,25 @@ final class SimplicityRanking {
 
     /** All values that the argument can have on this machine, simplest first. */
     List<@Nullable Object> valuesSimplestFirst(OpKind.Arg arg) {
-        return valuesByArgument.computeIfAbsent(arg, key -> {
-            List<@Nullable Object> values = new ArrayList<>(key.domain(bounds));
-            // The argument "tagalloc" says which of a step's allocations for saved tags fail.
-            if (key.name().equals("tagalloc")) {
-                addFailNth(values);
-            }
-            if (RANKED_IN_REVERSE.contains(key.name())) {
-                Collections.reverse(values);
-            }
-            return values;
-        });
+        return valuesByArgument.computeIfAbsent(arg, this::listValues);
     }
 
-    /** Adds the values that make the nth allocation fail, alone or with all later allocations. A lower n is simpler. */
-    private static void addFailNth(List<@Nullable Object> values) {
-        // The list already has failsFrom(1), which makes every allocation fail.
+    private List<@Nullable Object> listValues(OpKind.Arg arg) {
+        List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
+        if (arg.name().equals(FAILING_ALLOCATIONS)) {
+            addFailuresOfNthAllocation(values);
+        }
+        if (RANKED_IN_REVERSE.contains(arg.name())) {
+            Collections.reverse(values);
+        }
+        return values;
+    }
+
+    /**
+     * Adds "only the nth allocation fails" and "all fail from the nth on", for each n. The list already has "all fail
+     * from the first on".
+     */
+    private static void addFailuresOfNthAllocation(List<@Nullable Object> values) {
         values.add(Op.Alloc.failsAt(1));
         for (int nth = 2; nth <= Op.Alloc.MAX_NTH; nth++) {
             values.add(Op.Alloc.failsFrom(nth));
@@ -69,11 +76,11 @@ final class SimplicityRanking {
         }
     }
 
-    /** The rank of an operation's argument. */
+    /** The rank of the value that a step has for this argument. */
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         List<@Nullable Object> valuesByRank = valuesSimplestFirst(arg);
-        // A shortcut: the rank of an id is its index.
+        // A shortcut for numbered objects: frame 7 has rank 7.
         if (value instanceof Id id && id.index() < valuesByRank.size()) {
             return id.index();
         }
@@ -85,7 +92,7 @@ final class SimplicityRanking {
         throw new IllegalArgumentException(op + " is not within the bounds");
     }
 
-    /** Whether the argument's values are ids. Their ranks only order the steps, and do not make a run more complex. */
+    /** Whether the argument names a numbered object, such as a process or a page frame. */
     static boolean isId(OpKind.Arg arg) {
         return Id.class.isAssignableFrom(arg.type());
     }
@@ -96,23 +103,36 @@ final class SimplicityRanking {
     }
 
     /**
-     * The key by which independent steps are sorted: the process, the kind of operation, and the rank of each argument.
-     * A step without a process sorts last, so that the programs act before the kernel's background work.
+     * The key by which independent steps are sorted: first by process, then by the kind of operation, and then by the
+     * rank of each argument.
      */
     List<Integer> sortKey(Op op) {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
-        // The first element is the process. The loop below sets it, if the operation has one.
-        key.add(Integer.MAX_VALUE);
-        int penalty = MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0;
-        key.add(Ops.KINDS.indexOf(kind) + penalty);
+        key.add(positionOfProcess(op, kind));
+        key.add(positionOfKind(kind));
         for (OpKind.Arg arg : kind.args()) {
-            int rank = rank(arg, op);
-            key.add(rank);
-            if (arg.name().equals("mm")) {
-                key.set(0, rank);
-            }
+            key.add(rank(arg, op));
         }
         return key;
+    }
+
+    /** A step without a process sorts last, so that the programs act before the kernel's background work. */
+    private int positionOfProcess(Op op, OpKind kind) {
+        for (OpKind.Arg arg : kind.args()) {
+            if (arg.name().equals(PROCESS)) {
+                return rank(arg, op);
+            }
+        }
+        return Integer.MAX_VALUE;
+    }
+
+    /**
+     * The beginning of a call sorts after all other kinds of operation. Otherwise another step of the process could be
+     * sorted into the middle of the call.
+     */
+    private static int positionOfKind(OpKind kind) {
+        int position = Ops.KINDS.indexOf(kind);
+        return CALL_BEGINNINGS.contains(kind.type()) ? Ops.KINDS.size() + position : position;
     }
 }

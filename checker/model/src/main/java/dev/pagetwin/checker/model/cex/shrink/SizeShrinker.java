@@ -13,21 +13,17 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The first stage of shrinking, for a failing run that is long or needs a large simulated machine. The second stage,
- * the {@link Minimiser}, edits single steps and is too slow for such runs. The shrunk run also shows how large a
- * machine the bug needs.
- *
- * <p>{@link #shrink} first tries to remove the <em>races</em>, which are actions of another CPU in the middle of a
- * step. Then it repeats two things until neither helps:
+ * Shrinks a failing run that is long, or needs a large simulated machine. The {@link Minimiser} edits single steps, and
+ * is too slow for such a run. So the caller goes through two stages:
  *
  * <ol>
- *   <li>{@link StepGroupRemover} drops whole groups of steps, such as all steps on one address.
- *   <li>{@link MachineShrinker} renumbers processes, addresses, frames and slots, and lowers the machine's sizes (its
- *       <em>bounds</em>).
+ *   <li>{@link #shrink} makes large cuts. {@link StepGroupRemover} drops whole groups of steps, such as all steps on
+ *       one address, and {@link MachineShrinker} makes the machine smaller.
+ *   <li>{@link #minimise} hands the rest to the minimiser.
  * </ol>
  *
  * <p>{@link BestSizedRun} keeps an edited run only if it still has the same failure, and {@link ShrinkWorkBudget}
- * limits the effort. After {@link #shrink}, the caller runs the second stage with {@link #minimise}.
+ * limits the effort.
  */
 public final class SizeShrinker {
     /**
@@ -36,10 +32,7 @@ public final class SizeShrinker {
      */
     public static final int LONG_RUN = 150;
 
-    /**
-     * A machine needs no shrinking if it has at most {@code TINY_ENTRIES} PTEs, frames, slots and so on, and at most
-     * {@code TINY_GRANULES} tags per page.
-     */
+    /** The limit on the sum of PTEs, frames, slots and so on for a machine that needs no shrinking. */
     private static final int TINY_ENTRIES = 32;
 
     /** The limit on tags per page (granules) for a machine that needs no shrinking. */
@@ -77,7 +70,7 @@ public final class SizeShrinker {
         this.stop = stop;
     }
 
-    /** Whether a run is large or long enough for this stage. */
+    /** Whether a run is large or long enough to need this class. */
     public static boolean appliesTo(Bounds bounds, int steps) {
         return steps > LONG_RUN || ModelSize.stateEntries(bounds) > TINY_ENTRIES || bounds.granules() > TINY_GRANULES;
     }
@@ -87,45 +80,47 @@ public final class SizeShrinker {
      * get only quick checks here. So a replay with every check may find the failure at an earlier step.
      */
     public SizedRun shrink() {
-        best.offer(best.run().withRaceOnlyInLastStep());
-        List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
-        best.offer(new SizedRun(best.bounds(), withoutRaces));
-        // A synchronous swap device makes a run simpler. But a small machine is a named configuration, such as
-        // "tiny-swap", and must keep its device. The device of a large machine was drawn at random, and may change.
+        tryWithoutRaces();
+        // A synchronous swap device makes a run simpler. A large machine got its device at random, so that may change.
+        // A small machine is a named configuration, such as "tiny-swap", and must keep its device.
         if (ModelSize.isLarge(best.bounds())) {
             best.offer(best.run().onSynchronousDevice());
         }
-        shrinkUntilNothingHelps();
+        boolean hasShrunk = shrinkStepsAndMachine(/* isFirstTime= */ true);
+        while (hasShrunk) {
+            hasShrunk = shrinkStepsAndMachine(/* isFirstTime= */ false);
+        }
         return best.run();
     }
 
-    private void shrinkUntilNothingHelps() {
+    /** A <em>race</em> is an action of another CPU in the middle of a step. The failure may need none of them. */
+    private void tryWithoutRaces() {
+        best.offer(best.run().withRaceOnlyInLastStep());
+        List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
+        best.offer(new SizedRun(best.bounds(), withoutRaces));
+    }
+
+    /** Tries each kind of cut once, and returns whether the run has shrunk. */
+    private boolean shrinkStepsAndMachine(boolean isFirstTime) {
+        long adoptionsBefore = best.adoptions();
         StepGroupRemover stepRemover = new StepGroupRemover(best, budget);
-        MachineShrinker machineShrinker = new MachineShrinker(best, budget, design);
-        SizedRun bestBeforePass = null;
-        boolean isFirstPass = true;
-        // Each accepted edit replaces the best run by a new object, so the loop ends after a pass without any.
-        while (best.run() != bestBeforePass) {
-            bestBeforePass = best.run();
-            // Coarse edits come first. The fine edits of dropSingleGroups() can use up the budget without any gain, so
-            // they run only if nothing else has helped in this pass.
-            stepRemover.tryCoarseEdits();
-            if (isFirstPass) {
-                // On a huge machine, a few runs can spend the whole budget. Renew it, so that the machine still gets
-                // shrunk, which makes all later runs cheap.
-                budget.renew();
-                isFirstPass = false;
-            }
-            machineShrinker.shrinkMachine();
-            if (best.run() == bestBeforePass) {
-                stepRemover.dropSingleGroups();
-            }
+        stepRemover.tryCoarseEdits();
+        if (isFirstTime) {
+            // On a huge machine, a few runs can spend the whole budget. Renew it, so that the machine still gets
+            // shrunk, which makes all later runs cheap.
+            budget.renew();
         }
+        new MachineShrinker(best, budget, design).shrinkMachine();
+        if (best.adoptions() == adoptionsBefore) {
+            // These small cuts can use up the budget without any gain, so they are the last resort.
+            stepRemover.dropSingleGroups();
+        }
+        return best.adoptions() > adoptionsBefore;
     }
 
     /**
-     * Runs the {@link Minimiser} as the second stage, with a fresh budget of work. A run that is still longer than
-     * {@link #LONG_RUN} gets a budget of zero.
+     * Runs the {@link Minimiser} on the result of {@link #shrink}, with a fresh budget. A run that is still longer
+     * than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
      *
      * @throws Unsupported if the failure does not repeat
      */
@@ -136,27 +131,22 @@ public final class SizeShrinker {
         } else {
             budget.renew();
         }
-        // The function with which the minimiser runs a list of steps.
-        Trial trial = ops -> {
-            budget.charge(bounds, ops.size(), /* briefSteps= */ 0);
-            Run run =
-                    Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
-            if (best.hasWantedFailure(bounds, run)) {
-                return run;
-            }
-            // Hide any other failure, so that the minimiser does not follow it. A run without a divergence has passed.
-            return new Run(run.ops(), run.results(), /* divergence= */ null);
-        };
+        ShrinkBudget minimiserBudget = ShrinkBudget.DEFAULT.withStop(() -> !budget.hasWorkLeft() || stop.shouldStop());
         try {
             return Minimiser.minimise(
-                    bounds,
-                    best.ops(),
-                    wantedFailure,
-                    trial,
-                    // The minimiser stops at its own limit, or when the work is used up, or at an interrupt.
-                    ShrinkBudget.DEFAULT.withStop(() -> !budget.hasWorkLeft() || stop.shouldStop()));
+                    bounds, best.ops(), wantedFailure, ops -> runForMinimiser(bounds, ops), minimiserBudget);
         } catch (NoFailureToShrink e) {
             throw design.exceptionForUnrepeatedFailure();
         }
+    }
+
+    /** Runs the allowed steps. A run with another failure is returned as passed, so that the minimiser ignores it. */
+    private Run runForMinimiser(Bounds bounds, List<Op> ops) {
+        budget.charge(bounds, ops.size(), /* briefSteps= */ 0);
+        Run run = Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
+        if (best.hasWantedFailure(bounds, run)) {
+            return run;
+        }
+        return new Run(run.ops(), run.results(), /* divergence= */ null);
     }
 }

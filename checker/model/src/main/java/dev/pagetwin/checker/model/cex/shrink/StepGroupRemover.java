@@ -35,7 +35,7 @@ final class StepGroupRemover {
         // A group ends whenever all pages are free again.
         dropGroups(StepGroupings::byRound, MORE_CHUNKS);
         // The steps on all addresses that get the same tags form one group.
-        dropGroups(StepGroupings::byTags, FEW_CHUNKS);
+        dropGroups(TagPatternGrouping::byTags, FEW_CHUNKS);
         dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
         // All steps with the same kind of operation form one group.
         dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);

@@ -1,0 +1,132 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Moves the steps of a run to a smaller simulated machine. A value that no longer fits becomes the highest value that
+ * fits: on a machine with 4 swap slots, slot 9 becomes slot 3. The caller checks whether the run still fails.
+ *
+ * <p>The {@link Bounds} of a machine are its sizes. The <em>domain</em> of an argument is the list of its legal values
+ * on a machine, with null last if the argument may be null.
+ */
+final class StepFitter {
+    private final Bounds oldBounds;
+    private final Bounds newBounds;
+
+    /** The cache of {@link #newDomain}. */
+    private final Map<OpKind.Arg, List<@Nullable Object>> newDomains = new HashMap<>();
+
+    private StepFitter(Bounds oldBounds, Bounds newBounds) {
+        this.oldBounds = oldBounds;
+        this.newBounds = newBounds;
+    }
+
+    /** Returns the run on the new machine. A step is dropped if one of its arguments has no legal value there. */
+    static SizedRun fit(SizedRun run, Bounds newBounds) {
+        return new SizedRun(newBounds, new StepFitter(run.bounds(), newBounds).fitSteps(run.ops()));
+    }
+
+    private List<Op> fitSteps(List<Op> ops) {
+        List<Op> fitted = new ArrayList<>();
+        for (Op original : ops) {
+            Op op = withoutImpossibleLargeFault(original);
+            if (hasValueForEachArgument(op)) {
+                Op clamped = StepEdits.mapArguments(op, (arg, old) -> clamp(arg, movedWithTagStorage(old)));
+                fitted.add(withLengthAtMost(clamped, longestRange(clamped)));
+            }
+        }
+        return fitted;
+    }
+
+    /** On a machine without large folios, a large-folio fault becomes a write fault on the folio's first page. */
+    private Op withoutImpossibleLargeFault(Op op) {
+        if (op instanceof Large.Fault fault && newBounds.order() == 0) {
+            return new Fault(fault.mm(), fault.va(), /* write= */ true, fault.page());
+        }
+        return op;
+    }
+
+    private boolean hasValueForEachArgument(Op op) {
+        return Ops.kindOf(op).args().stream().allMatch(arg -> countNonNullValues(arg) > 0);
+    }
+
+    private int countNonNullValues(OpKind.Arg arg) {
+        return newDomain(arg).size() - (arg.nullable() ? 1 : 0);
+    }
+
+    private List<@Nullable Object> newDomain(OpKind.Arg arg) {
+        return newDomains.computeIfAbsent(arg, key -> key.domain(newBounds));
+    }
+
+    /** Returns the value if it is legal on the new machine, and otherwise the highest legal value. */
+    private @Nullable Object clamp(OpKind.Arg arg, @Nullable Object value) {
+        List<@Nullable Object> domain = newDomain(arg);
+        int highestIndex = countNonNullValues(arg) - 1;
+        if (value instanceof Id id) {
+            // An id, such as slot 3, has its position in the domain as its index.
+            return id.index() <= highestIndex ? value : domain.get(highestIndex);
+        }
+        // Null always fits. So does an Op.Alloc, which says which allocation of the step fails, and does not depend on
+        // the machine's size.
+        boolean fits = value == null || value instanceof Op.Alloc || domain.contains(value);
+        return fits ? value : domain.get(highestIndex);
+    }
+
+    /**
+     * Adjusts a frame of <em>tag storage</em>, the range of frames that hold the tags of other pages. If that range
+     * started at frame 32 and now starts at frame 8, frame 33 becomes frame 9. Any other value is returned as it is.
+     * Nothing is adjusted unless both machines have exactly one such range.
+     */
+    private @Nullable Object movedWithTagStorage(@Nullable Object value) {
+        if (oldBounds.regions().size() != 1 || newBounds.regions().size() != 1) {
+            return value;
+        }
+        if (value instanceof Pfn frame && oldBounds.regions().get(0).stores(frame.index())) {
+            int oldStart = oldBounds.regions().get(0).tagStart();
+            int newStart = newBounds.regions().get(0).tagStart();
+            return frame.plus(newStart - oldStart);
+        }
+        return value;
+    }
+
+    /** How many pages the step's range may have, so that it ends within the address space and the shmem file. */
+    private int longestRange(Op op) {
+        int addressSpacePages = newBounds.vas();
+        int filePages = newBounds.offsets();
+        int longest = addressSpacePages;
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (arg.of(op) instanceof Va va) {
+                longest = Math.min(longest, addressSpacePages - va.index());
+            }
+            if (arg.of(op) instanceof Offset offset) {
+                longest = Math.min(longest, filePages - offset.index());
+            }
+        }
+        return longest;
+    }
+
+    private static Op withLengthAtMost(Op op, int longest) {
+        return StepEdits.mapArguments(op, (arg, old) -> {
+            boolean isTooLong = isLength(arg) && old instanceof Integer length && length > longest;
+            return isTooLong ? longest : old;
+        });
+    }
+
+    static boolean isLength(OpKind.Arg arg) {
+        return arg.name().equals("len") || arg.name().equals("size");
+    }
+}

@@ -1,0 +1,199 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explain.ExhaustiveTraceSimplifier;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.ExplorationSettings;
+import dev.pagetwin.checker.model.explore.PairModelSource;
+import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.report.html.ExplorePage;
+import dev.pagetwin.checker.model.report.html.Throughput;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import dev.pagetwin.spec.op.Op;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs the searches of an {@link ExhaustiveCheck} one after the other, up to the first failure, and builds the report.
+ * Each search covers one <em>preset</em>, a small named machine configuration. Its result is one <em>row</em> of the
+ * report.
+ */
+final class ExhaustiveRunner {
+    private final ExhaustiveCheck check;
+    private final List<ExplorationSettings> searches;
+    private final Explorer explorer;
+
+    /** The cluster to search on, or null to use this machine's threads. */
+    private final @Nullable ClusterAndDesignName remote;
+
+    private final RunContext context;
+
+    /** Samples the progress over time, for the HTML report. */
+    private final Throughput throughput = new Throughput();
+
+    /** Whether each enabled operation must run at least once. That is required only of pagetwin's correct design. */
+    private final boolean requiresEveryOperation;
+
+    /** Saves the rows, so that an interrupted command can resume. Null without {@code --table}. */
+    private final @Nullable TableFile tableFile;
+
+    /**
+     * The result of all searches.
+     *
+     * @param rulesForReview the advisory hardware rules that the design has broken. Breaking such a rule is no failure,
+     *     but needs review
+     */
+    record Outcome(RunResult result, List<String> rulesForReview) {}
+
+    ExhaustiveRunner(
+            ExhaustiveCheck check,
+            List<ExplorationSettings> searches,
+            Explorer explorer,
+            @Nullable ClusterAndDesignName remote,
+            RunContext context) {
+        this.check = check;
+        this.searches = searches;
+        this.explorer = explorer;
+        this.remote = remote;
+        this.context = context;
+        this.requiresEveryOperation = check.wantedBug() == null && check.design() == Designs.reference();
+        Path tablePath = check.tablePath();
+        this.tableFile = tablePath == null ? null : new TableFile(tablePath, check.design(), requiresEveryOperation);
+    }
+
+    /**
+     * Runs the searches, and builds the report from their results.
+     *
+     * @param engine describes the threads or the cluster, for the report
+     * @param writer saves the counterexample of a failure
+     */
+    Outcome run(String engine, boolean verbose, FailureWriter writer) {
+        List<ExplorationResult> rows = searchUpToFirstFailure();
+
+        ExplorationResult lastRow = rows.get(rows.size() - 1);
+        boolean failed = lastRow.failingSteps() != null;
+        List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size());
+        ExhaustiveSummary summary = new ExhaustiveSummary(check);
+        List<String> notes = summary.notes(searches, rows, failed);
+        List<String> tableNotes = finishTable(notSearched);
+        notes.addAll(tableNotes);
+
+        Counterexample cex = counterexample(lastRow);
+        String cexFileName = cex == null ? null : cex.id() + Counterexamples.EXTENSION;
+        ExploreReport report = new ExploreReport(
+                summary.heading() + ", " + engine,
+                notes,
+                requiresEveryOperation,
+                rows,
+                cex,
+                cexFileName,
+                notSearched,
+                check.design().untestedParts());
+        RunResult result = new RunResult(
+                testResults(report, cex, writer),
+                verbose ? report.verboseLines() : summary.briefLines(report, tableNotes),
+                report.conclusion(),
+                report.json(),
+                verdictLine -> ExplorePage.of(report, FailureResults.linksToPage(cex), throughput)
+                        .html(verdictLine));
+        return new Outcome(result, report.monitorsForReview());
+    }
+
+    private List<ExplorationResult> searchUpToFirstFailure() {
+        List<ExplorationResult> rows = new ArrayList<>();
+        for (int i = 0; i < searches.size(); i++) {
+            ExplorationResult row = reuseOrSearch(i);
+            rows.add(row);
+            if (row.failingSteps() != null || context.stop().shouldStop()) {
+                break;
+            }
+        }
+        return rows;
+    }
+
+    /** Runs the search with this index, unless the table file still has its row from an interrupted command. */
+    private ExplorationResult reuseOrSearch(int index) {
+        ExplorationSettings settings = searches.get(index);
+        TableFile table = tableFile;
+        if (table == null) {
+            return search(settings);
+        }
+        ExplorationResult savedRow = table.reuseSavedRow(settings);
+        if (savedRow != null) {
+            return savedRow;
+        }
+        ExplorationResult row = search(settings);
+        table.add(row, /* presetsNotSearched= */ presetNamesFrom(index + 1));
+        return row;
+    }
+
+    private ExplorationResult search(ExplorationSettings settings) {
+        ClusterAndDesignName target = remote;
+        if (target == null) {
+            return explorer.explore(settings, context.stop(), context.progress(), throughput);
+        }
+        PairModelSource modelSource = new ExhaustivePlan(check).modelSource(settings, target);
+        return explorer.explore(settings, modelSource, target.cluster(), context.progress(), throughput);
+    }
+
+    /** The names of the presets from the index {@code first} on. */
+    private List<String> presetNamesFrom(int first) {
+        return searches.stream()
+                .skip(first)
+                .map(settings -> settings.preset().name())
+                .toList();
+    }
+
+    /** Writes the table for the last time, if there is one, and returns its notes for the report. */
+    private List<String> finishTable(List<String> notSearched) {
+        TableFile table = tableFile;
+        if (table == null) {
+            return List.of();
+        }
+        table.finish(notSearched, /* interrupted= */ context.stop().shouldStop());
+        return table.notes();
+    }
+
+    /** The counterexample of the last search, or null if that search has passed or was of the specification alone. */
+    private @Nullable Counterexample counterexample(ExplorationResult last) {
+        List<Op> failing = last.failingSteps();
+        Design design = last.settings().design();
+        if (failing == null || design == null) {
+            return null;
+        }
+        // The failing steps are already a shortest run. They are only simplified and described.
+        return ExhaustiveTraceSimplifier.toCounterexample(
+                design, last.compareForReplay(), check.wantedBug(), last.settings().preset(), failing);
+    }
+
+    /** The results that decide the verdict. Writes the counterexample, if there is one. */
+    private List<TestResult> testResults(ExploreReport report, @Nullable Counterexample cex, FailureWriter writer) {
+        Design design = check.design();
+        List<TestResult> tests = new ArrayList<>(DesignCoverage.withAdviceOnGaps(report.tests(), design));
+        if (cex != null) {
+            tests.add(writer.write(cex, design, /* notes= */ List.of()));
+        }
+        // The user's baseline file lists known failures, which do not fail the command. But the search has stopped at
+        // the failure, and has not tested the states beyond it. So add an INCONCLUSIVE result (Gaps).
+        boolean stoppedAtKnownFailure = tests.stream().anyMatch(this::isFailureInBaseline);
+        if (stoppedAtKnownFailure) {
+            tests.add(ModelVerdicts.judge(
+                    new Gaps("search", "an exhaustive search cannot continue past a known failure")));
+        }
+        return tests;
+    }
+
+    private boolean isFailureInBaseline(TestResult test) {
+        // The baseline has not been applied to these results yet, so every failure is still marked as new.
+        return test.isNewFailure() && context.baseline().accepts(test.signature());
+    }
+}

@@ -1,0 +1,157 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.ScheduleProgress;
+import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.report.CheckJson;
+import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.CoreReport;
+import dev.pagetwin.checker.model.report.ReplaySummary;
+import dev.pagetwin.checker.model.report.html.CheckPage;
+import dev.pagetwin.checker.model.report.html.Throughput;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntSupplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Turns the findings of a {@link RandomCheck} into its result: the tests that decide the verdict, the printed summary,
+ * the JSON and the HTML page.
+ *
+ * @param design the implementation under test
+ * @param isUserDesign false in pagetwin's self-test, which tests pagetwin's own reference implementation
+ * @param selectedPresets the presets (named machine configurations) that the user has asked for
+ * @param startNanos the time at which the check began
+ */
+record RandomCheckReporter(
+        Design design,
+        boolean isUserDesign,
+        RandomCheck.Settings settings,
+        List<Preset> selectedPresets,
+        RunContext context,
+        long startNanos) {
+    /**
+     * What the stages of the check have found.
+     *
+     * @param replayer has the results of the replayed counterexample files
+     * @param search has the counts of what the random runs have tested
+     * @param budgeted has the budget of that search, and says how much of it was spent
+     * @param knownFailures the signatures of the failures that were met, but that the user has listed as known
+     * @param suiteSummary lists the parts of the implementation's test suite that have run; null if it was skipped
+     * @param core the result of searching the small abstract models
+     * @param failure the new failure that has ended the check, or null
+     */
+    record Findings(
+            CexFileReplayer replayer,
+            RunSchedule schedule,
+            RandomSearch search,
+            BudgetedSearch budgeted,
+            Set<String> knownFailures,
+            @Nullable String suiteSummary,
+            CoreReport core,
+            @Nullable ShrunkFailure failure) {}
+
+    /** @param linesOfCaller gives the number of lines that the caller prints besides the summary */
+    RunResult result(Findings findings, IntSupplier linesOfCaller) {
+        List<TestResult> tests = testsOfStages(findings);
+        RandomCheckSummary summary = new RandomCheckSummary(design, isUserDesign, selectedPresets);
+        ScheduleProgress progress =
+                findings.schedule().progressAfter(findings.search().runs());
+        CheckReport report = buildReport(findings, summary, progress);
+        List<String> summaryLines = settings.verbose()
+                ? summary.verboseLines(report)
+                : summary.briefLines(report, progress.describeOmissions(), linesOfCaller);
+        tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
+
+        CheckReport.Failure failure = report.failure();
+        List<RunPage.Found> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
+        Throughput throughput = findings.budgeted().throughput();
+        return new RunResult(
+                tests,
+                summaryLines,
+                // The report's conclusion does not mention known failures. An empty conclusion makes the last line
+                // count the tests instead, including the known failures.
+                tests.stream().anyMatch(TestResult::isKnownFailure) ? "" : report.conclusion(),
+                CheckJson.of(report),
+                verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
+    }
+
+    /** The new failure, if there is one, then the results of the files, and then the known failures. */
+    private static List<TestResult> testsOfStages(Findings findings) {
+        List<TestResult> tests = new ArrayList<>(findings.replayer().tests());
+        ShrunkFailure failure = findings.failure();
+        if (failure != null) {
+            tests.add(0, failure.testResult());
+            // Each seeded (deliberately planted) bug builds on the reference implementation. If that is broken, the
+            // files of many seeded bugs no longer fail as recorded. Drop their results, which would bury the real
+            // failure. The last line of the output still counts them.
+            tests.removeAll(findings.replayer().notReproduced());
+        }
+        for (String signature : findings.knownFailures()) {
+            tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature)));
+        }
+        return tests;
+    }
+
+    private CheckReport buildReport(Findings findings, RandomCheckSummary summary, ScheduleProgress progress) {
+        RandomSearch search = findings.search();
+        ShrunkFailure failure = findings.failure();
+        ReplaySummary fileCounts = findings.replayer().summary();
+        boolean searchedEverything = settings.presets().isEmpty() && failure == null;
+        // After a search of all presets, a known bug that no run has reproduced also counts as untested.
+        List<String> untested =
+                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
+        return new CheckReport(
+                design.name(),
+                context.seed(),
+                findings.budgeted().describeBudget(),
+                isUserDesign ? withBugRuns(fileCounts, findings.schedule(), search) : fileCounts,
+                // The machines of realistic size that the search has tested.
+                progress.describeStressRuns(),
+                // The small cases that the search has tested exhaustively.
+                progress.describeExhaustiveRuns(),
+                findings.suiteSummary(),
+                findings.core(),
+                summary.notes(findings.budgeted().extraSteps(), search.coverage(), /* failed= */ failure != null),
+                search.rows(),
+                search.coverage(),
+                failure == null ? null : failure.forReport(),
+                System.nanoTime() - startNanos,
+                /* interrupted= */ context.stop().shouldStop(),
+                untested);
+    }
+
+    /** The random search begins by replaying the steps of each seeded bug. This adds those replays to the counts. */
+    private ReplaySummary withBugRuns(ReplaySummary files, RunSchedule schedule, RandomSearch search) {
+        // The replays come first in the schedule, and a short search may not get through all of them.
+        int replayed = (int) Math.min(search.runs(), schedule.replayCount());
+        int passed = replayed - search.failedReplays();
+
+        Map<String, Integer> skips = new LinkedHashMap<>(files.skippedByReason());
+        for (SeededBugRun bugRun : SeededBugRun.committed()) {
+            String reason = design.skipReason(bugRun.preset().bounds());
+            if (reason != null) {
+                skips.merge(reason, 1, Integer::sum);
+            }
+        }
+        return new ReplaySummary(
+                files.filesReplayed() + replayed,
+                files.filesAsExpected() + passed,
+                files.unexpectedResults(),
+                files.isReproducedByBugId(),
+                /* ranOnChosenDesign= */ true,
+                skips);
+    }
+}
