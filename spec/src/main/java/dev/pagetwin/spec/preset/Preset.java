@@ -140,7 +140,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
      * all fail. So "only the second allocation fails" becomes "all fail" ({@link Op.Alloc#FAILS}).
      */
     public static Op letterOf(Op step) {
-        Op withoutRace = Raced.without(step);
+        Op withoutRace = Raced.withoutRace(step);
         if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) { // some allocation is to fail
             return save.withTagalloc(Op.Alloc.FAILS);
         }

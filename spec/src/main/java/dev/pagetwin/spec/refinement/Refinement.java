@@ -64,7 +64,7 @@ public final class Refinement {
         if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
             return specified;
         }
-        Op withoutRace = Raced.without(op); // a Raced wraps a step together with a concurrent event
+        Op withoutRace = Raced.withoutRace(op); // a Raced wraps a step together with a concurrent event
         boolean hasInjectedObstacle =
                 withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
         boolean isAllowed =

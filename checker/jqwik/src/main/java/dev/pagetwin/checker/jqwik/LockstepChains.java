@@ -232,7 +232,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         copy.isRestricted = true;
         // A step may be wrapped in a Raced, which adds an access by another CPU. Raced.without removes the wrapper, so
         // that the user's condition need not know about races.
-        copy.allowed = allowed.and(op -> condition.test(Raced.without(op)));
+        copy.allowed = allowed.and(op -> condition.test(Raced.withoutRace(op)));
         return copy;
     }
 

@@ -219,7 +219,7 @@ public final class OpKind {
         public @Nullable Object of(Op op) {
             try {
                 // A Raced wraps an operation together with a concurrent action of another CPU. Unwrap it first.
-                return component.getAccessor().invoke(Raced.without(op));
+                return component.getAccessor().invoke(Raced.withoutRace(op));
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException(name(), e);
             }

@@ -51,7 +51,7 @@ public final class Ops {
 
     /** The kind of an operation. For a {@link Raced}, this is the kind of the operation that it wraps. */
     public static OpKind kindOf(Op op) {
-        return kindOf(Raced.without(op).getClass());
+        return kindOf(Raced.withoutRace(op).getClass());
     }
 
     /**

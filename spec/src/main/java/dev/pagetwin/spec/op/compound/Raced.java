@@ -43,7 +43,7 @@ public record Raced(Op alone, Race race) implements Op {
     }
 
     /** Returns the operation without its race; one that has no race is returned as it is. */
-    public static Op without(Op op) {
+    public static Op withoutRace(Op op) {
         return op instanceof Raced raced ? raced.alone : op;
     }
 

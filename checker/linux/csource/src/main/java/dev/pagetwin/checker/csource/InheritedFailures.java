@@ -125,7 +125,7 @@ public final class InheritedFailures {
         }
         List<Op> steps = new ArrayList<>(ops.subList(0, ops.size() - 1));
         // Run the earlier steps without their races, to get the state before the last step.
-        steps.replaceAll(Raced::without);
+        steps.replaceAll(Raced::withoutRace);
         LiveRun run = new LiveRun(new Twin(bounds, base, compare, RunObserver.NONE));
         steps.forEach(run::take);
         if (run.hasFailed()) {
@@ -133,7 +133,7 @@ public final class InheritedFailures {
         }
         // Search for a race that makes the base fail in the last step. If there is none, failingStep has no race.
         Op failingStep =
-                new FailingRaceFinder(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
+                new FailingRaceFinder(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.withoutRace(last));
         PteRace baseRace = Raced.accessDuring(failingStep);
         // The other CPU must make the same kind of access in both races.
         if (baseRace == null || baseRace.access() != race.access()) {

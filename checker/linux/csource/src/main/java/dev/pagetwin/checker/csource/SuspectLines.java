@@ -55,7 +55,7 @@ final class SuspectLines {
         this.design = design;
         this.bounds = bounds;
         // A step may be wrapped in a Raced, which adds a racing access to it. Take the step inside.
-        this.failingKind = Raced.without(last).getClass();
+        this.failingKind = Raced.withoutRace(last).getClass();
     }
 
     /**
@@ -94,7 +94,7 @@ final class SuspectLines {
     }
 
     private void recordPassing(Op op) {
-        if (failingKind.isInstance(Raced.without(op)) && !linesOfCurrentStep.isEmpty()) {
+        if (failingKind.isInstance(Raced.withoutRace(op)) && !linesOfCurrentStep.isEmpty()) {
             linesOfSomePassingStep.or(linesOfCurrentStep);
             if (hasPassingStep) {
                 linesOfEveryPassingStep.and(linesOfCurrentStep);

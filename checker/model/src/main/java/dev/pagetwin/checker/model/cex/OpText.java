@@ -78,7 +78,7 @@ public final class OpText {
      */
     public static List<Id> ids(Op op) {
         List<Id> ids = new ArrayList<>();
-        Op withoutRace = Raced.without(op);
+        Op withoutRace = Raced.withoutRace(op);
         for (OpKind.Arg arg : Ops.kindOf(withoutRace).args()) {
             if (arg.of(withoutRace) instanceof Id id && !id.equals(arg.implied())) {
                 ids.add(id);

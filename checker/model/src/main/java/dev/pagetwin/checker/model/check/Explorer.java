@@ -133,7 +133,7 @@ public record Explorer(Options options) {
                     + Output.lowerCaseName(cex.compare()));
         }
         // A bulk step is a whole call on a range of pages.
-        if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
+        if (cex.ops().stream().map(Raced::withoutRace).anyMatch(Bulk.class::isInstance)) {
             throw new BadInput(file.name() + ": has a bulk step, which --exhaustive does not search");
         }
         if (cex.ops().stream().anyMatch(Raced::hasLockRace)) {

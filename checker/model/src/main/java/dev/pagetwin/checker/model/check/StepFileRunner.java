@@ -128,7 +128,7 @@ public final class StepFileRunner {
 
     /** Whether a step has an argument named {@code tag} with this value. */
     private static boolean storesTag(Op op, int tag) {
-        Op step = Raced.without(op);
+        Op step = Raced.withoutRace(op);
         return Ops.kindOf(step).args().stream()
                 .anyMatch(
                         arg -> arg.name().equals("tag") && Integer.valueOf(tag).equals(arg.of(step)));

@@ -100,7 +100,7 @@ public final class FailureAdvice {
     /** The class of the failing operation. If a {@link Raced} wraps the operation, this is the class inside. */
     private static Class<?> lastOperation(Counterexample cex) {
         Op last = cex.ops().get(cex.ops().size() - 1);
-        return Raced.without(last).getClass();
+        return Raced.withoutRace(last).getClass();
     }
 
     /**

@@ -100,7 +100,7 @@ public final class FailureSentence {
             return null;
         }
         // Ignore any racing access of another CPU. Ldg reads a tag, and Load reads data.
-        Op op = Raced.without(step.op());
+        Op op = Raced.withoutRace(step.op());
         if (op instanceof Ldg ldg) {
             boolean storedItself = stores.hasStored(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
             return describeRead(ldg.mm(), "tag " + found.text(), ldg.va().symbol(), expected.text(), storedItself);

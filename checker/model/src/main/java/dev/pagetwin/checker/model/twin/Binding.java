@@ -35,7 +35,7 @@ public abstract class Binding {
      * @throws IllegalStateException if the operation has no matching method
      */
     public static Binding forOperation(Op op) {
-        return BY_TYPE.get(Raced.without(op).getClass());
+        return BY_TYPE.get(Raced.withoutRace(op).getClass());
     }
 
     /**
@@ -44,7 +44,7 @@ public abstract class Binding {
      */
     final long callWithHangDetection(Kernel kernel, Op op) {
         HangDetector.resetBudget(kernel.geometry());
-        return call(kernel, Raced.without(op));
+        return call(kernel, Raced.withoutRace(op));
     }
 
     /** Calls the method. Unlike {@link #callWithHangDetection}, this does not restart the {@link HangDetector}. */

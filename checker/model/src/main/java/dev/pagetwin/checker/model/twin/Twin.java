@@ -233,7 +233,7 @@ public final class Twin {
     @Nullable
     Divergence stepWithoutStateComparison(Op op) {
         boolean racesWithAccess = Raced.accessDuring(op) != null;
-        if (racesWithAccess || Raced.without(op) instanceof Bulk) {
+        if (racesWithAccess || Raced.withoutRace(op) instanceof Bulk) {
             return stepSkippingInvariants(op);
         }
         Op taken = beginStep(op);
@@ -259,7 +259,7 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         ops.add(op);
-        return op instanceof Raced raced && canRaceNow(raced) ? op : Raced.without(op);
+        return op instanceof Raced raced && canRaceNow(raced) ? op : Raced.withoutRace(op);
     }
 
     private boolean canRaceNow(Raced raced) {

@@ -71,7 +71,7 @@ final class BestRun {
 
     private boolean isBetter(List<Op> steps) {
         boolean isSimpler = complexityOf(steps).compareTo(complexity) < 0;
-        boolean hasMoreRareCalls = avoidsRareCalls && CommonCalls.countRare(steps) > CommonCalls.countRare(ops());
+        boolean hasMoreRareCalls = avoidsRareCalls && RareCalls.countRare(steps) > RareCalls.countRare(ops());
         return isSimpler && !hasMoreRareCalls;
     }
 
@@ -93,7 +93,7 @@ final class BestRun {
         Run cleaned = runner.dropRejectedSteps(failing);
         List<Op> steps = cleaned.ops();
         boolean isAcceptable = steps.size() <= maxSteps
-                && CommonCalls.countRare(steps) < CommonCalls.countRare(ops())
+                && RareCalls.countRare(steps) < RareCalls.countRare(ops())
                 && countCalls(steps) <= countCalls(ops());
         if (!isAcceptable) {
             return false;
@@ -119,7 +119,7 @@ final class BestRun {
 
     /**
      * From now on, a candidate is refused if it has more <em>rare calls</em> than the best run. These are system calls
-     * that few programs make. A reader would wrongly blame such a call for the bug: see {@link CommonCalls}.
+     * that few programs make. A reader would wrongly blame such a call for the bug: see {@link RareCalls}.
      */
     void avoidRareCalls() {
         avoidsRareCalls = true;

@@ -111,7 +111,7 @@ final class BestSizedRun {
 
     /** Returns the steps of a failing run without the rejected steps. If that loses the failure, returns all steps. */
     private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
-        List<Op> rest = CandidateRunner.withoutRejected(run);
+        List<Op> rest = CandidateRunner.stepsNotRejected(run);
         Run shorterRun = rest.size() < run.ops().size() ? runIfSameFailure(new SizedRun(bounds, rest)) : null;
         return shorterRun == null ? run.ops() : shorterRun.ops();
     }

@@ -72,7 +72,7 @@ final class CandidateRunner {
     Run dropRejectedSteps(Run found) {
         Run shortest = found;
         while (true) {
-            List<Op> rest = withoutRejected(shortest);
+            List<Op> rest = stepsNotRejected(shortest);
             Run next = rest.size() < shortest.ops().size() ? runIfSameFailure(rest) : null;
             if (next == null) {
                 return shortest;
@@ -82,7 +82,7 @@ final class CandidateRunner {
     }
 
     /** Returns the steps of a run without the rejected steps. The last step, which fails, always stays. */
-    static List<Op> withoutRejected(Run run) {
+    static List<Op> stepsNotRejected(Run run) {
         List<Op> rest = new ArrayList<>();
         int last = run.ops().size() - 1;
         for (int i = 0; i <= last; i++) {

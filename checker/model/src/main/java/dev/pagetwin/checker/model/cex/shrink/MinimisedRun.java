@@ -10,7 +10,7 @@ import java.util.List;
  * @param ops the remaining steps; the last one fails
  * @param run their results
  * @param trials the number of runs used
- * @param originalSteps the original number of steps. The result can have more, if {@link CommonCalls} replaced a call
+ * @param originalSteps the original number of steps. The result can have more, if {@link RareCalls} replaced a call
  * @param ranOutOfBudget whether the budget ran out, so the result may not be minimal
  */
 public record MinimisedRun(List<Op> ops, Run run, long trials, int originalSteps, boolean ranOutOfBudget) {}

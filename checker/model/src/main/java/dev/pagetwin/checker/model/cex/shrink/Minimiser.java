@@ -10,7 +10,7 @@ import java.util.List;
  *
  * <ol>
  *   <li>Run the cheap passes until none makes progress.
- *   <li>Try the expensive passes. If none helps, replace a rare system call by munmap or exit ({@link CommonCalls}).
+ *   <li>Try the expensive passes. If none helps, replace a rare system call by munmap or exit ({@link RareCalls}).
  *       After any progress, go back to 1.
  *   <li>A system call can take several steps. Reorder the steps so that different calls interleave as little as the
  *       failure allows.
@@ -66,7 +66,7 @@ public final class Minimiser {
                 RenumberingPasses::mergeOrExchangeIdsInRanges,
                 insertion::run,
                 new CombinedEditsPass(arguments)::run);
-        CommonCalls commonCalls = new CommonCalls(bounds, simplicity);
+        RareCalls commonCalls = new RareCalls(bounds, simplicity);
         boolean madeProgress = true;
         while (madeProgress && !best.isOutOfBudget()) {
             madeProgress =

@@ -96,7 +96,7 @@ public final class SizeShrinker {
     /** A <em>race</em> is an action of another CPU in the middle of a step. The failure may need none of them. */
     private void tryWithoutRaces() {
         best.offer(best.run().withRaceOnlyInLastStep());
-        List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
+        List<Op> withoutRaces = best.ops().stream().map(Raced::withoutRace).toList();
         best.offer(new SizedRun(best.bounds(), withoutRaces));
     }
 

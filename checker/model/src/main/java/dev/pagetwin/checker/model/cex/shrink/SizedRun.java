@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 public record SizedRun(Bounds bounds, List<Op> ops) {
     /** Removes the <em>races</em> (actions of another CPU in the middle of a step) from all steps but the last. */
     SizedRun withRaceOnlyInLastStep() {
-        List<Op> withoutRaces = ops.stream().map(Raced::without).toList();
+        List<Op> withoutRaces = ops.stream().map(Raced::withoutRace).toList();
         int last = ops.size() - 1;
         // Put the original last step back.
         return new SizedRun(bounds, StepEdits.with(withoutRaces, last, ops.get(last)));

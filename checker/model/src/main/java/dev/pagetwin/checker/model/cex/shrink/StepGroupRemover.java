@@ -106,7 +106,7 @@ final class StepGroupRemover {
                 List<Op> ops = new ArrayList<>(best.ops());
                 int start = part * ops.size() / parts;
                 int end = (part + 1) * ops.size() / parts;
-                ops.subList(start, end).replaceAll(Raced::without);
+                ops.subList(start, end).replaceAll(Raced::withoutRace);
                 best.offer(new SizedRun(best.bounds(), ops));
             }
         }

@@ -49,7 +49,7 @@ final class StepGroupings {
         int[] groupOfStep = new int[run.ops().size()];
         int group = SETUP_GROUP;
         for (int i = 0; i < groupOfStep.length; i++) {
-            Op op = Raced.without(run.ops().get(i));
+            Op op = Raced.withoutRace(run.ops().get(i));
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 if (arg.of(op) instanceof Va va) {
                     int nextGroup = groupOfAddress.size() + 1;
@@ -92,7 +92,7 @@ final class StepGroupings {
     }
 
     private static boolean allocatesPage(Op step) {
-        Op op = Raced.without(step);
+        Op op = Raced.withoutRace(step);
         return op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
     }
 

@@ -59,7 +59,7 @@ final class TagPatternGrouping {
             patterns.add(new TagPattern(new ArrayList<>()));
         }
         for (int i = 0; i < addressOfStep.length; i++) {
-            Op op = Raced.without(run.ops().get(i));
+            Op op = Raced.withoutRace(run.ops().get(i));
             if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
                 Op atAddressZero = StepEdits.mapArguments(op, (arg, old) -> old instanceof Va ? Va.of(0) : old);
                 patterns.get(addressOfStep[i]).stores().add(atAddressZero);

@@ -90,7 +90,7 @@ public final class ContpteStates {
     /** Whether an operation may clear the tracked bit of a PTE that stays valid. */
     boolean mayClean(Op op) {
         // An operation may be wrapped in a Raced, which adds a concurrent access by another CPU. Unwrap it.
-        String operation = Ops.kindOf(Raced.without(op)).name();
+        String operation = Ops.kindOf(Raced.withoutRace(op)).name();
         boolean clearsYoungBit = operation.startsWith("age.");
         return LAZY_FREE.contains(operation) || (bit == TrackedBit.YOUNG && clearsYoungBit);
     }

@@ -49,7 +49,7 @@ public final class RejectedStepAdvice {
     /** Says what to add before a step that the specification rejects; null if neither usual cause applies. */
     public static @Nullable String advice(Op rejected, Machine machine) {
         // A step may include a racing access by another CPU. That access does not matter here.
-        Op op = Raced.without(rejected);
+        Op op = Raced.withoutRace(rejected);
         // guard() returns the reason why the specification rejects a step, or null if the step is possible.
         Rejection reason = op.guard(machine);
         List<String> unfinished = Finishing.unfinished(machine);

@@ -69,7 +69,7 @@ public final class StoreHistory {
             return;
         }
         // The step without its race. Stg, TagRange and TagHeap each tag granules within one page.
-        Op op = Raced.without(step);
+        Op op = Raced.withoutRace(step);
         if (op instanceof Store store) {
             writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
         } else if (op instanceof Bulk.Populate range) {

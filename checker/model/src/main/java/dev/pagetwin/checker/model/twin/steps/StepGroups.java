@@ -89,7 +89,7 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
         Machine before = Machine.boot(bounds);
         for (int step = 0; step < ops.size(); step++) {
             // A step may carry a racing access by another CPU, which does not affect the grouping.
-            Op op = Raced.without(ops.get(step));
+            Op op = Raced.withoutRace(ops.get(step));
             CallKey call = callOf(op, before);
             // The first step of this step's call. A step that continues no call is its own first step.
             int first = call == null ? step : inProgress.getOrDefault(call, step);

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** Any call that frees a swap slot shows this leak. MADV_FREE takes one step for that, and munmap two. */
-class CommonCallsTest {
+class RareCallsTest {
     private static final SeededBug LEAK = SeededBugs.named("swap-range-free-forgets-invalidate");
     private static final Counterexample COMMITTED = LEAK.committedCounterexample();
     private static final Bounds BOUNDS = COMMITTED.bounds();

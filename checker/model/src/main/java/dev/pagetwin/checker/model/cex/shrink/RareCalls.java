@@ -30,7 +30,7 @@ import java.util.Set;
  * <p>A call can take several steps: munmap and exit are followed by a zap step for each PTE that they clear. The {@link
  * Minimiser} tries this replacement when no other edit helps.
  */
-final class CommonCalls {
+final class RareCalls {
     /**
      * The calls and memory accesses of an ordinary program; all others are rare. {@code Stg} stores a tag. The
      * {@code Bulk} operations do a whole call in a single step.
@@ -53,14 +53,14 @@ final class CommonCalls {
     private final Bounds bounds;
     private final SimplicityRanking simplicity;
 
-    CommonCalls(Bounds bounds, SimplicityRanking simplicity) {
+    RareCalls(Bounds bounds, SimplicityRanking simplicity) {
         this.bounds = bounds;
         this.simplicity = simplicity;
     }
 
     /** The number of rare calls in these steps. */
     static long countRare(List<Op> ops) {
-        return ops.stream().filter(CommonCalls::isRare).count();
+        return ops.stream().filter(RareCalls::isRare).count();
     }
 
     /** Whether a step is an uncommon action of a program. The kernel's own steps, such as reclaim, never count. */
