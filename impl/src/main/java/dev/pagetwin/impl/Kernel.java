@@ -244,7 +244,7 @@ public final class Kernel extends KernelPaths {
         core.mms.save(writer);
         core.calls.save(writer);
         core.storage.save(writer);
-        core.tagAccess.save(writer);
+        core.tagAccess.buffers().save(writer);
         writer.put(design);
     }
 
@@ -260,7 +260,7 @@ public final class Kernel extends KernelPaths {
         core.calls.load(reader);
         core.storage.load(reader);
         // This also reads the design's state, which comes last.
-        core.tagAccess.restore(core.designState, reader);
+        core.tagAccess.buffers().restore(core.designState, reader);
     }
 
     /**

@@ -327,6 +327,6 @@ public final class KernelView {
     public void leakedTags(Consumer<String> report) {
         k.designState.leakedTags(report);
         k.storage.leakedTags(report);
-        k.tagAccess.leakedTags(report);
+        k.tagAccess.buffers().reportLeaks(report);
     }
 }

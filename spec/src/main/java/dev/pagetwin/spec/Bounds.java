@@ -70,22 +70,22 @@ public record Bounds(
      *     ({@link Region#requireApart})
      */
     public Bounds {
-        check("mms", mms, MAX_MMS);
-        check("vas", vas, Va.MAX);
-        check("pages", pages, Pfn.MAX);
-        check("slots", slots, SlotId.MAX);
-        check("granules", granules, Tags.MAX_GRANULES);
-        check("tags", tags, MAX_VALUES);
-        check("data", data, MAX_VALUES);
+        requireInRange("mms", mms, MAX_MMS);
+        requireInRange("vas", vas, Va.MAX);
+        requireInRange("pages", pages, Pfn.MAX);
+        requireInRange("slots", slots, SlotId.MAX);
+        requireInRange("granules", granules, Tags.MAX_GRANULES);
+        requireInRange("tags", tags, MAX_VALUES);
+        requireInRange("data", data, MAX_VALUES);
         if (offsets != 0) {
-            check("offsets", offsets, MAX_OFFSETS);
+            requireInRange("offsets", offsets, MAX_OFFSETS);
         }
-        if (order < 0 || order > MAX_ORDER || 1 << order > pages) {
+        if (order < 0 || order > MAX_ORDER || (1 << order) > pages) {
             throw new IllegalArgumentException("order=" + order + " is not 0 to " + MAX_ORDER + ", or exceeds pages");
         }
-        check("devices", devices, MAX_DEVICES);
-        // A largest folio takes 2^order slots. Each device's number of slots must be a multiple of that.
-        if (devices > 1 && slots % (devices << order) != 0) {
+        requireInRange("devices", devices, MAX_DEVICES);
+        int slotsOfLargestFolio = 1 << order;
+        if (devices > 1 && slots % (devices * slotsOfLargestFolio) != 0) {
             throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
         }
@@ -114,10 +114,10 @@ public record Bounds(
                 /* regions= */ List.of());
     }
 
-    /** Throws unless the value is from 1 to {@code most}. */
-    private static void check(String name, int value, int most) {
-        if (value < 1 || value > most) {
-            throw new IllegalArgumentException(name + "=" + value + " is not 1 to " + most);
+    /** Throws unless the value is from 1 to {@code max}. */
+    private static void requireInRange(String name, int value, int max) {
+        if (value < 1 || value > max) {
+            throw new IllegalArgumentException(name + "=" + value + " is not 1 to " + max);
         }
     }
 

@@ -3,6 +3,7 @@ package dev.pagetwin.spec;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
@@ -13,7 +14,6 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Predicate;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -25,10 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The inherited {@code folios()} maps the head page of each allocated folio to that folio, and {@code mms()} holds
  * the address spaces. In these maps, {@code get} returns null for a missing key, and {@code at} requires the key.
- * {@code sum}, {@code count} and {@code any} go over the values. {@code first} returns the key of the first value that
- * matches, or null.
- *
- * <p>A <em>call</em> is a system call or page fault that is in progress in an address space.
+ * {@code sum}, {@code count} and {@code any} go over the values.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
@@ -40,6 +37,8 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** The expected content of a page that was never written: zero data and zero tags. */
     Content zeroContent();
+
+    // ---- folios
 
     /** The head page of the page's folio ({@code folio_page}); a free page is its own head. */
     default Pfn head(Pfn page) {
@@ -73,6 +72,8 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return bounds().pfns().subList(head, head + (folio == null ? 1 : folio.pages()));
     }
 
+    // ---- the PTEs and pins of a page
+
     /** Whether any PTE that maps the folio in this address space is dirty. */
     default boolean anyPteDirty(MmId mm, Pfn page) {
         Pfn head = head(page);
@@ -80,18 +81,6 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
                 .any(pte -> pte instanceof Pte.Present p
                         && p.dirty()
                         && head(p.page()).equals(head));
-    }
-
-    /** The slot of a page in the swap cache, or null. */
-    default @Nullable SlotId slotOf(Pfn page) {
-        SlotId first = free(page) ? null : folio(page).slot();
-        return first == null ? null : first.plus(page.index() - head(page).index());
-    }
-
-    /** The content of the page that the PTE maps. Returns {@link #blank} if the PTE maps the zero page or nothing. */
-    default Page mappedContent(MmId mm, Va va) {
-        Pte.Present entry = mm(mm).present(va);
-        return entry == null ? blank() : page(entry.page());
     }
 
     /** How many PTEs of this kind match the predicate, over all address spaces. */
@@ -112,10 +101,15 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** How many pins are on the pages of the page's folio. */
     default int pinsOfFolio(Pfn page) {
-        // The test for no pins is only a shortcut.
-        return mms().sum(mm -> mm.pins().isEmpty()
-                ? 0
-                : mm.pins().count(pin -> head(pin.page()).equals(head(page))));
+        return mms().sum(mm -> pinsOfFolioIn(mm, page));
+    }
+
+    private int pinsOfFolioIn(Mm mm, Pfn page) {
+        if (mm.pins().isEmpty()) { // only a shortcut
+            return 0;
+        }
+        Pfn head = head(page);
+        return mm.pins().count(pin -> head(pin.page()).equals(head));
     }
 
     /** How many pins are on the page. */
@@ -137,14 +131,11 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return moved ? folio(page).destination().plus(page.index() - head(page).index()) : page;
     }
 
-    /** The slot's swap count: how many swap entries refer to it, in page tables and in the shmem file. */
-    default int users(SlotId slot) {
-        return file().users(slot) + mms().sum(mm -> mm.users(slot));
-    }
+    // ---- reference counts
 
     /**
-     * The folio's {@code _refcount}. It counts the mappings and pins of all its pages, and the references of calls in
-     * progress, of the caches and of LRU isolation. A pin and a PMD mapping each count once.
+     * The folio's {@code _refcount}. It counts the mappings and pins of all its pages, and the references of the
+     * caches, of LRU isolation, and of system calls and faults in progress. A pin and a PMD mapping each count once.
      */
     default int references(Pfn page) {
         int byCachesAndIsolation = kept(page);
@@ -158,19 +149,23 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     }
 
     /**
-     * How many of the folio's PTEs hold no reference. The model stores a PMD mapping as one PTE for each page, plus an
-     * entry in {@code leaves()} at its first address. The mapping holds a single reference. So for a PMD mapping of 4
-     * pages, the result is 3.
+     * How many of the folio's PTEs hold no reference. The model stores a PMD mapping as one PTE for each page, but the
+     * mapping holds a single reference. So for a PMD mapping of 4 pages, the result is 3.
      */
     default int mappingsWithoutRef(Pfn page) {
         Pfn head = head(page);
-        // Find the present PMD mappings whose first page is the folio's head, and count the tail pages of each.
-        return mms().sum(mm -> mm.leaves().isEmpty()
-                ? 0
-                : mm.leaves().keys().stream()
-                        .filter(va -> mm.present(va) != null && Objects.equals(head, mm.page(va)))
-                        .mapToInt(va -> mm.leaves().at(va).pages() - 1)
-                        .sum());
+        return mms().sum(mm -> pmdMappedTailPages(mm, head));
+    }
+
+    /** The number of tail pages in all PMD mappings of the folio in this address space. */
+    private int pmdMappedTailPages(Mm mm, Pfn head) {
+        if (mm.leaves().isEmpty()) { // leaves() has the PMD mappings, by their first address
+            return 0;
+        }
+        return mm.leaves().keys().stream()
+                .filter(va -> mm.present(va) != null && head.equals(mm.page(va)))
+                .mapToInt(va -> mm.leaves().at(va).pages() - 1)
+                .sum();
     }
 
     /** References held by the page cache, the swap cache (one per page) and LRU isolation. */
@@ -183,9 +178,22 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return bySwapCache + byIsolation + byPageCache;
     }
 
+    // ---- swap slots
+
+    /** The slot's swap count: how many swap entries refer to it, in page tables and in the shmem file. */
+    default int users(SlotId slot) {
+        return file().users(slot) + mms().sum(mm -> mm.users(slot));
+    }
+
+    /** The slot of a page in the swap cache, or null. */
+    default @Nullable SlotId slotOf(Pfn page) {
+        SlotId first = free(page) ? null : folio(page).slot();
+        return first == null ? null : first.plus(page.index() - head(page).index());
+    }
+
     /** The page that is in the swap cache at this slot, or null. */
     default @Nullable Pfn cachedAt(SlotId slot) {
-        Pfn head = folios().first(folio -> folio.caches(slot));
+        Pfn head = folios().first(folio -> folio.caches(slot)); // first returns the key, or null
         SlotId first = head == null ? null : folio(head).slot();
         // The page is as far from the head page as the slot is from the folio's first slot.
         return head == null || first == null ? null : head.plus(slot.index() - first.index());
@@ -203,6 +211,14 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         // the folio if the faulting page + 2 does.
         int distance = slot.index() - fault.slot().index();
         return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
+    }
+
+    // ---- what an address maps
+
+    /** The content of the page that the PTE maps. Returns {@link #blank} if the PTE maps the zero page or nothing. */
+    default Page mappedContent(MmId mm, Va va) {
+        Pte.Present entry = mm(mm).present(va);
+        return entry == null ? blank() : page(entry.page());
     }
 
     /**

@@ -163,10 +163,12 @@ public record Machine(
      * <em>ghost</em>, because only the invariants use it: a real kernel has no such state.
      */
     public Machine withGhost(MmId id, Va va, UnaryOperator<Content> change) {
-        Offset fileOffset = offset(id, va); // null for private memory
+        Offset fileOffset = offset(id, va);
         Content expected = change.apply(stored(id, va));
-        return fileOffset == null
-                ? withMm(id, mm(id).withGhost(mm(id).ghost().with(va, expected)))
-                : withFile(file.withGhost(fileOffset, expected));
+        if (fileOffset != null) { // shmem, whose content all processes share
+            return withFile(file.withGhost(fileOffset, expected));
+        }
+        Mm space = mm(id);
+        return withMm(id, space.withGhost(space.ghost().with(va, expected)));
     }
 }

@@ -60,7 +60,8 @@ public interface TagStorageQueries {
     /** The region in which this page is a data page, or null. */
     default @Nullable Region region(Pfn page) {
         for (Region region : bounds().regions()) {
-            if (region.holds(page.index(), 1)) {
+            boolean isDataPage = region.holds(page.index(), 1);
+            if (isDataPage) {
                 return region;
             }
         }
@@ -70,7 +71,8 @@ public interface TagStorageQueries {
     /** The tag storage block that contains the frame, or null if the frame is not tag storage. */
     default @Nullable Pfn blockAround(Pfn frame) {
         for (Region region : bounds().regions()) {
-            if (region.stores(frame.index())) {
+            boolean isTagStorage = region.stores(frame.index());
+            if (isTagStorage) {
                 return Pfn.of(region.block(frame.index()));
             }
         }
@@ -84,9 +86,8 @@ public interface TagStorageQueries {
 
     /** Whether the page has tag storage now. If not, the kernel must keep the page's tags elsewhere. */
     default boolean hasStorage(Pfn page) {
-        // With Claim.ALWAYS, all tag storage is set aside at boot, so no page needs to reserve any.
-        boolean carvedOut = bounds().profile().claim() == Claim.ALWAYS && taggable(page);
-        return !managed() || carvedOut || page(page).reserved();
+        boolean isSetAsideAtBoot = bounds().profile().claim() == Claim.ALWAYS && taggable(page);
+        return !managed() || isSetAsideAtBoot || page(page).reserved();
     }
 
     /**
@@ -134,8 +135,8 @@ public interface TagStorageQueries {
 
     /** Whether the reservation in progress covers this block. */
     default boolean claimed(Pfn block) {
-        Call.Reserving claim = claim();
-        return claim != null && blocks(claim.page()).contains(block);
+        Call.Reserving reservation = claim();
+        return reservation != null && blocks(reservation.page()).contains(block);
     }
 
     /** Whether no frame of a block holds data. */

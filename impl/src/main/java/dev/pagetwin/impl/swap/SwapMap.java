@@ -118,29 +118,12 @@ public final class SwapMap {
         return usedCounts[device] == geometry.slotsPerDevice();
     }
 
-    /** Sets a slot's byte in {@link #inSlotCache} to 0 or 1, and updates its device's counter. */
-    private void setSlotCacheByte(@SlotNo int slot, int value) {
-        slotCacheCounts[geometry.swapDeviceOf(slot)] += value - inSlotCache[slot];
-        inSlotCache[slot] = (byte) value;
-    }
-
     /** Whether some slot of a swap device is in the swap slot cache. */
     public boolean anyInSlotCache(int device) {
         return slotCacheCounts[device] > 0;
     }
 
-    /**
-     * Writes the slot's {@code swap_map} byte, and adjusts {@link #usedCounts} if the slot becomes free or stops being
-     * free.
-     */
-    private void setMapByte(@SlotNo int slot, int value) {
-        boolean wasFree = map[slot] == 0;
-        boolean becomesFree = value == 0;
-        map[slot] = (byte) value;
-        if (wasFree != becomesFree) {
-            usedCounts[geometry.swapDeviceOf(slot)] += becomesFree ? -1 : 1;
-        }
-    }
+    // ---- swap entries
 
     /** Builds the swap entry, as a PTE value, for a slot. {@code exclusive} records {@code PageAnonExclusive}. */
     public long entry(@SlotNo int slot, boolean exclusive) {
@@ -229,6 +212,25 @@ public final class SwapMap {
         data[slot] = 0;
     }
 
+    /**
+     * Writes the slot's {@code swap_map} byte, and adjusts {@link #usedCounts} if the slot becomes free or stops being
+     * free.
+     */
+    private void setMapByte(@SlotNo int slot, int value) {
+        boolean wasFree = map[slot] == 0;
+        boolean becomesFree = value == 0;
+        map[slot] = (byte) value;
+        if (wasFree != becomesFree) {
+            usedCounts[geometry.swapDeviceOf(slot)] += becomesFree ? -1 : 1;
+        }
+    }
+
+    /** Sets a slot's byte in {@link #inSlotCache} to 0 or 1, and updates its device's counter. */
+    private void setSlotCacheByte(@SlotNo int slot, int value) {
+        slotCacheCounts[geometry.swapDeviceOf(slot)] += value - inSlotCache[slot];
+        inSlotCache[slot] = (byte) value;
+    }
+
     // ---- swap cache and device
 
     /** The page that the swap cache has for the slot, or {@link Ids#NO_PFN}. */
@@ -263,8 +265,8 @@ public final class SwapMap {
     }
 
     // ---- bulk operations
-    // For speed, a caller changes many slots with an "uncounted" method, which leaves the
-    // per-device counters alone. It then updates the counters once, with the matching "count" method.
+    // For speed, a caller changes many slots with an "Uncounted" method, which leaves the per-device counters alone.
+    // The caller then updates the counters once for all those slots.
 
     /**
      * Whether a single swap entry is the slot's only user: the swap count is 1, and {@code SWAP_HAS_CACHE} is clear.

@@ -9,25 +9,25 @@ import java.util.Set;
 
 /**
  * The core specification of contpte on arm64, as in Linux 6.12. An aligned block of PTEs is <b>folded</b> if they all
- * have {@code PTE_CONT}. A TLB may then hold the block as one entry, and hardware may use any of its PTEs for any of
- * its pages. So the kernel remaps a folded block only as a whole: it clears the PTEs (<b>break</b>), <b>flushes</b> the
- * TLB, and only then sets the new PTEs (<b>make</b>). Meanwhile it <b>holds</b> the PTE values in local variables.
+ * have {@code PTE_CONT}. A TLB may then cache the block as one entry, and hardware may use any of its PTEs for any of
+ * its pages. So to fold or unfold a block, the kernel must clear all its PTEs (<b>break</b>), flush the TLB, and only
+ * then set the new PTEs (<b>make</b>). Meanwhile it <b>holds</b> their values in local variables: the map {@code held}.
  *
- * <ul>
- *   <li>To fold: {@code clear} each PTE, {@code flush} each, {@code setBlock}.
- *   <li>To unfold: {@code clearBlock}, {@code flush} each PTE, {@code set} each.
- * </ul>
+ * <p>For example, with a block of two PTEs a and b, {@code clear(a), clear(b), flush(a), flush(b), setBlock(a)} folds
+ * the block. {@code clearBlock(a), flush(a), flush(b), set(a), set(b)} unfolds it again.
  *
- * <p>Each {@code void} public method is an atomic step, and steps may run in any order. A step does not happen if a
- * {@code require} is false, or a {@code required} value is null. Any changes that it has made by then are discarded.
- * Not modelled: the young bit, which works just like the dirty bit; lockless readers; accesses through a stale TLB
+ * <p>Each public {@code void} method is an atomic step, and steps may run in any order. If a {@code require} is false,
+ * or a {@code required} value is null, the step does not happen, and its changes so far are discarded. A step's comment
+ * begins with the Linux functions that it models.
+ *
+ * <p>Not modelled: the young bit, which works just like the dirty bit; lockless readers; accesses through a stale TLB
  * entry; and CPUs that can fold without a flush (BBML3).
  *
  * @param addresses the virtual pages of all address spaces. This never changes
  * @param ptes the valid PTEs
  * @param held the PTE values that the kernel holds. It has cleared or built them, and has yet to set or release them
  * @param unflushed the addresses whose PTE the kernel has cleared since it last flushed them
- * @param tlb what the TLBs of all CPUs and devices hold
+ * @param tlb the entries in the TLBs of all CPUs and devices
  */
 public record ContpteBlocks(
         Set<Address> addresses,
@@ -42,7 +42,7 @@ public record ContpteBlocks(
     /** A physical page: the folio that it belongs to, and its PFN as a block and an index, as in {@link Address}. */
     public record Page(int folio, int block, int index) {}
 
-    /** {@code prot} is the permissions and memory type. {@code written}, for invariants only: a store hit this page. */
+    /** {@code written} is no real bit: it records a store to the page, for which another PTE may have got dirty. */
     public record Pte(Page page, int prot, boolean cont, boolean dirty, boolean written) {
         Pte withProt(int value) {
             return new Pte(page, value, cont, dirty, written);
@@ -77,7 +77,7 @@ public record ContpteBlocks(
 
     // ---- The invariants, which hold after every step
 
-    /** A folded block is whole, aligned and uniform, so it does not matter which of its PTEs hardware reads. */
+    /** In a folded block, all PTEs are valid and agree, so it does not matter which of them hardware reads. */
     public boolean blocksAreConsistent() {
         return ptes.keySet().stream()
                 .filter(address -> pteAt(address).cont())
@@ -102,7 +102,7 @@ public record ContpteBlocks(
         tlb.add(new TlbEntry(address, pteAt(address).page(), pteAt(address).cont()));
     }
 
-    /** A store to {@code address}. Hardware dirties the PTE at {@code dirtied}: the same, or any in a folded block. */
+    /** A store to {@code address}. In a folded block, hardware may pick any of the PTEs as {@code dirtied}. */
     public void store(Address address, Address dirtied) {
         require(foldedWith(address).contains(dirtied));
         ptes.put(address, pteAt(address).withWritten(true));
@@ -170,8 +170,8 @@ public record ContpteBlocks(
         Pte sample = heldAt(address);
         for (Address member : blockOf(address)) {
             Page page = heldAt(member).page();
-            require(page.block() == sample.page().block() && page.index() == member.index()); // aligned
-            require(heldAt(member).prot() == sample.prot()); // uniform
+            require(page.block() == sample.page().block() && page.index() == member.index()); // aligned, in order
+            require(heldAt(member).prot() == sample.prot()); // the same permissions and memory type
             require(page.folio() == sample.page().folio()); // one folio, or clean() could lose a dirty bit
             held.put(member, heldAt(member).withCont(true));
             install(member);
@@ -192,7 +192,7 @@ public record ContpteBlocks(
         int folio = pteAt(address).page().folio();
         for (Address member : foldedWith(address)) {
             Pte pte = pteAt(member);
-            boolean hasDataToKeep = pte.written() && pte.page().folio() != folio; // other folios were not given up
+            boolean hasDataToKeep = pte.written() && pte.page().folio() != folio; // only this folio's data may go
             ptes.put(member, pte.withDirty(false).withWritten(hasDataToKeep));
         }
     }

@@ -278,7 +278,6 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
-        // mprotect.changed(pte, vma) computes the PTE with the VMA's new protection.
         long newFirstPte = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         // Count the leading PTEs that can be changed without first initialising the tags of their page.
         int readyPtes = 0;

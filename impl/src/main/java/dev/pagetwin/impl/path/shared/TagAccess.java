@@ -2,9 +2,7 @@ package dev.pagetwin.impl.path.shared;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.arch.ArchEnv;
-import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.AddressSpaces;
@@ -14,40 +12,22 @@ import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.IdentityHashMap;
-import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel services that a design's arch hooks call ({@link ArchEnv}). A <em>design</em> is the mechanism under test
- * for keeping memory tags across swap, and its <em>hooks</em> are the methods by which core mm calls it. Besides
- * forwarding to the kernel's state, this class does three things:
+ * The kernel services that a design's hooks call ({@link ArchEnv}). A <em>design</em> is the mechanism under test for
+ * keeping memory tags across swap, and its <em>hooks</em> are the methods by which core mm calls it. Most services only
+ * forward to the kernel's state. Those for tags handle two special cases:
  *
  * <ul>
- *   <li>It tracks the buffers that the hooks allocate for saved tags, to find leaks and double frees, and makes
- *       allocations fail on request. A hook may allocate only if its caller has put the call between
- *       {@link #beginAllocations} and {@link #endAllocations}.
- *   <li>It handles pages that have no <em>tag storage</em> yet, which is the memory in which hardware keeps a page's
- *       tags. The tags of such a page are <em>parked</em>: {@link TagStorage} keeps them in a table, by PFN, until the
- *       page gets its storage.
- *   <li>It helps to simulate a race in which two tasks initialise the tags of one page. The hook of the slower task has
- *       a <em>stale view</em>: {@link #tagged} tells it that the page is untagged, although the other task has tagged
- *       the page. The hook sees the truth again once it takes a lock or writes. That is why each such method here calls
- *       {@code staleFlags.end()}.
+ *   <li>A page may have no <em>tag storage</em> yet, which is the memory in which hardware keeps its tags. Its tags are
+ *       then <em>parked</em>: {@link TagStorage} saves them in a table, by PFN, until the page gets its storage.
+ *   <li>To simulate a race, the kernel may show a hook <em>stale flags</em>: {@link #tagged} says that the page is
+ *       untagged, although another task has just tagged it. The hook sees the truth again once it takes a lock or
+ *       writes. That is why each such method here calls {@code staleFlags.end()}.
  * </ul>
- *
- * <p>For example, the hook that runs before a page is written to swap may call {@link #tagged}, take a buffer from
- * {@link #allocateTagStorage}, and fill it with {@link #readTags}. If no later hook passes that buffer to
- * {@link #freeTagStorage}, {@link #leakedTags} reports it.
  */
 public final class TagAccess implements ArchEnv {
-    /** The garbage with which a new buffer is filled, so that reading it before writing it gives wrong tags. */
-    private static final byte UNINITIALISED_BYTE = 0x5a;
-
     private final Geometry geometry;
     private final Frames frames;
     private final SwapMap swap;
@@ -55,34 +35,7 @@ public final class TagAccess implements ArchEnv {
     private final PageCache cache;
     private final TagStorage storage;
     private final StaleTagFlags staleFlags = new StaleTagFlags();
-
-    /** The buffers from {@link #allocateTagStorage} that are not freed yet, by identity. */
-    private final Set<byte[]> liveBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
-
-    /**
-     * The number of buffers that had already leaked when the checker saved the current <em>snapshot</em>, a copy of the
-     * kernel's state to which it can return. For example, a snapshot records that 3 buffers were allocated. When the
-     * design loads the snapshot, it allocates again the 2 buffers that it knows of. So 1 buffer had leaked.
-     */
-    private int leakedBuffers;
-
-    /** Whether the design has ever asked for a tag buffer. */
-    private boolean hasAllocated;
-
-    /** Scratch space for the number of buffers in a snapshot. */
-    private final byte[] snapshotByte = new byte[1];
-
-    /**
-     * Returns true if the design no longer has a reference to one of the given buffers. Null until
-     * {@link #findLostBuffersBy} sets it.
-     */
-    private @Nullable Predicate<Set<byte[]>> lostBufferTest;
-
-    /** Which allocations of the running hook are made to fail. Null while allocations are forbidden. */
-    private @Nullable FailNth injectedFailures;
-
-    /** The number of allocations that were tried since {@link #beginAllocations}. */
-    private int allocations;
+    private final TagBuffers buffers;
 
     TagAccess(Geometry geometry, Frames frames, SwapMap swap, AddressSpaces mms, PageCache cache, TagStorage storage) {
         this.geometry = geometry;
@@ -91,28 +44,15 @@ public final class TagAccess implements ArchEnv {
         this.mms = mms;
         this.cache = cache;
         this.storage = storage;
-    }
-
-    /** Permits allocations until {@link #endAllocations}, and counts them. {@code injected} says which are to fail. */
-    public void beginAllocations(FailNth injected) {
-        injectedFailures = injected;
-        allocations = 0;
-    }
-
-    /** Forbids allocations. */
-    public void endAllocations() {
-        injectedFailures = null;
-    }
-
-    /** The number of allocations that were tried since the last {@link #beginAllocations}. */
-    public int allocations() {
-        return allocations;
+        this.buffers = new TagBuffers(geometry, frames, swap);
     }
 
     @Override
     public Geometry geometry() {
         return geometry;
     }
+
+    // ---- the tags of a page
 
     /**
      * Reads the page's tags into {@code packed}, two tags to a byte. These are the parked tags if there are any, or
@@ -131,7 +71,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void writeTags(@PfnNo int pfn, byte[] packed) {
         staleFlags.end();
-        if (hasTagStorage(pfn)) {
+        if (storage.hasStorage(pfn)) {
             frames.writeTags(pfn, packed);
         } else {
             // Park the tags.
@@ -142,7 +82,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void zeroTags(@PfnNo int pfn) {
         staleFlags.end();
-        if (hasTagStorage(pfn)) {
+        if (storage.hasStorage(pfn)) {
             frames.zeroTags(pfn);
         } else {
             // Park tags that are all zero.
@@ -154,7 +94,7 @@ public final class TagAccess implements ArchEnv {
     public void copyTags(@PfnNo int to, @PfnNo int from) {
         staleFlags.end();
         // A direct copy between the frames works only if neither side uses parked tags.
-        if (storage.isParked(from) || !hasTagStorage(to)) {
+        if (storage.isParked(from) || !storage.hasStorage(to)) {
             byte[] packed = new byte[geometry.tagBytes()];
             readTags(from, packed);
             writeTags(to, packed);
@@ -162,6 +102,8 @@ public final class TagAccess implements ArchEnv {
             frames.copyTags(to, from);
         }
     }
+
+    // ---- the flags for tags
 
     /** Whether the page has initialised tags ({@code PG_mte_tagged}), as the running hook sees it. */
     @Override
@@ -176,7 +118,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void setTagged(@PfnNo int pfn) {
         staleFlags.end();
-        if (hasTagStorage(pfn)) {
+        if (storage.hasStorage(pfn)) {
             frames.setTagged(pfn);
         }
     }
@@ -191,7 +133,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public boolean tryTagLock(@PfnNo int pfn) {
         staleFlags.end();
-        if (hasTagStorage(pfn)) {
+        if (storage.hasStorage(pfn)) {
             return frames.tryTagLock(pfn);
         }
         // A page without tag storage does not use PG_mte_lock. The caller wins unless the page has parked tags already.
@@ -204,16 +146,18 @@ public final class TagAccess implements ArchEnv {
         frames.clearTagFlags(pfn);
     }
 
-    /** Called by a hook that has taken a lock of the design's own, which ends the stale view as any lock does. */
+    /** Called by a hook that has taken a lock of the design's own, which ends the stale flags as any lock does. */
     @Override
     public void ownLockTaken() {
         staleFlags.end();
     }
 
-    /** The object through which the kernel runs a hook with the stale view of a page. */
+    /** The object through which the kernel runs a hook with stale flags. */
     public StaleTagFlags staleFlags() {
         return staleFlags;
     }
+
+    // ---- other state of the kernel
 
     @Override
     public boolean has(@PfnNo int pfn, PageFlag flag) {
@@ -249,144 +193,6 @@ public final class TagAccess implements ArchEnv {
         return frames.pages(pfn);
     }
 
-    /**
-     * Counts an allocation by the running hook, and returns false if it is made to fail. Allocates nothing itself.
-     *
-     * @throws IllegalStateException if the running hook was not permitted to allocate by {@link #beginAllocations}
-     */
-    @Override
-    public boolean allocTagBuffer() {
-        FailNth injected = injectedFailures;
-        if (injected == null) {
-            throw new IllegalStateException("allocates memory in a hook that must not sleep, or cannot fail");
-        }
-        hasAllocated = true;
-        allocations++;
-        return !injected.fails(allocations);
-    }
-
-    /**
-     * {@code mte_allocate_tag_storage}: a new buffer for the saved tags of one page, or null if the allocation is made
-     * to fail. Despite the name, which is Linux's, this is not the hardware's tag storage.
-     */
-    @Override
-    public byte @Nullable [] allocateTagStorage() {
-        if (!allocTagBuffer()) {
-            return null;
-        }
-        byte[] buffer = new byte[geometry.tagBytes()];
-        Arrays.fill(buffer, UNINITIALISED_BYTE);
-        liveBuffers.add(buffer);
-        return buffer;
-    }
-
-    /** @throws IllegalStateException if the buffer was never allocated, or is already freed */
-    @Override
-    public void freeTagStorage(byte[] buffer) {
-        if (!liveBuffers.remove(buffer)) {
-            throw new IllegalStateException("frees a tag buffer that is not allocated");
-        }
-        // Poison, so that a use after free reads wrong tags.
-        for (int i = 0; i < buffer.length; i++) {
-            buffer[i] = (byte) ~buffer[i];
-        }
-    }
-
-    /** Passes a message to {@code report} if the design has leaked a tag buffer. */
-    public void leakedTags(Consumer<String> report) {
-        if (hasLostLiveBuffer() || hasLeakedBeforeSnapshot()) {
-            report.accept("a tag buffer that was never freed");
-        }
-    }
-
-    /**
-     * Whether the design has leaked a buffer of {@link #liveBuffers}. {@link #lostBufferTest} decides that, if it is
-     * set. Otherwise a live buffer counts as leaked once no page can need saved tags any more.
-     */
-    private boolean hasLostLiveBuffer() {
-        if (liveBuffers.isEmpty()) {
-            return false;
-        }
-        return lostBufferTest == null ? !mayNeedSavedTags() : lostBufferTest.test(liveBuffers);
-    }
-
-    /** Whether a buffer had leaked when the current snapshot was saved, and no page can need saved tags now. */
-    private boolean hasLeakedBeforeSnapshot() {
-        return leakedBuffers > 0 && !mayNeedSavedTags();
-    }
-
-    /** Sets the test of whether the design has lost any of the allocated buffers. */
-    public void findLostBuffersBy(Predicate<Set<byte[]>> test) {
-        lostBufferTest = test;
-    }
-
-    /** Whether the buffer is from {@link #allocateTagStorage}, and not freed yet. */
-    public boolean isAllocated(byte[] buffer) {
-        return liveBuffers.contains(buffer);
-    }
-
-    /** Whether the design has ever asked for a tag buffer. */
-    public boolean hasAllocated() {
-        return hasAllocated;
-    }
-
-    /** Whether any frame is allocated. */
-    public boolean anyResident() {
-        for (int pfn = 0; pfn < geometry.frames(); pfn++) {
-            if (!frames.isFree(Ids.pfn(pfn))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
-     * Whether any page may still need saved tags, because it is swapped out or migrating. The test is cautious: it is
-     * true if any swap slot is in use, or if any folio is locked, as it is during reclaim and migration.
-     */
-    public boolean mayNeedSavedTags() {
-        for (int slot = 0; slot < geometry.slots(); slot++) {
-            if (!swap.isFree(Ids.slot(slot))) {
-                return true;
-            }
-        }
-        for (int pfn = 0; pfn < geometry.frames(); pfn++) {
-            if (frames.locked(Ids.pfn(pfn))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
-     * Writes the number of buffers that were never freed, at most 127, to a snapshot. The design saves their contents.
-     */
-    public void save(Snapshot.Writer out) {
-        snapshotByte[0] = (byte) Math.min(liveBuffers.size() + leakedBuffers, Byte.MAX_VALUE);
-        out.put(snapshotByte);
-    }
-
-    /**
-     * Returns to a snapshot: forgets all buffers, and lets the design load its state and allocate its buffers again.
-     * Buffers that the snapshot counts but the design does not allocate are recorded as leaked.
-     */
-    public void restore(DesignHooks design, Snapshot.Reader in) {
-        in.get(snapshotByte);
-        if (!liveBuffers.isEmpty()) {
-            liveBuffers.clear();
-        }
-        beginAllocations(FailNth.NEVER);
-        design.load(in.rest());
-        endAllocations();
-        int buffersInSnapshot = snapshotByte[0];
-        leakedBuffers = Math.max(buffersInSnapshot - liveBuffers.size(), 0);
-    }
-
-    /** Whether the page has tag storage. If not, tags that are written to it are parked. */
-    private boolean hasTagStorage(@PfnNo int pfn) {
-        return storage.hasStorage(pfn);
-    }
-
     @Override
     public long pte(int mm, @VpnNo int va) {
         return mms.pte(mm, va);
@@ -406,5 +212,47 @@ public final class TagAccess implements ArchEnv {
     @Override
     public boolean slotHasCache(@SlotNo int slot) {
         return swap.hasCache(slot);
+    }
+
+    // ---- buffers for saved tags
+
+    /** The allocator of the buffers in which the design saves tags. */
+    public TagBuffers buffers() {
+        return buffers;
+    }
+
+    /** Permits hooks to allocate, until {@link #endAllocations}. {@code injected} says which allocations fail. */
+    public void beginAllocations(FailNth injected) {
+        buffers.beginAllocations(injected);
+    }
+
+    /** Forbids hooks to allocate. */
+    public void endAllocations() {
+        buffers.endAllocations();
+    }
+
+    /**
+     * Counts an allocation by the running hook, and returns false if it is made to fail. Allocates nothing itself.
+     *
+     * @throws IllegalStateException if the running hook was not permitted to allocate by {@link #beginAllocations}
+     */
+    @Override
+    public boolean allocTagBuffer() {
+        return buffers.tryAllocation();
+    }
+
+    /**
+     * {@code mte_allocate_tag_storage}: a new buffer for the saved tags of one page, or null if the allocation is made
+     * to fail. Despite the name, which is Linux's, this is not the hardware's tag storage.
+     */
+    @Override
+    public byte @Nullable [] allocateTagStorage() {
+        return buffers.allocate();
+    }
+
+    /** @throws IllegalStateException if the buffer was never allocated, or is already freed */
+    @Override
+    public void freeTagStorage(byte[] buffer) {
+        buffers.free(buffer);
     }
 }

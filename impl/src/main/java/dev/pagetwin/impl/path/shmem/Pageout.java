@@ -20,13 +20,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * steps:
  *
  * <ol>
- *   <li>{@link #isolate} locks the page.
+ *   <li>{@link #isolate} locks the page and takes a reference.
  *   <li>{@link #unmap} clears each of its PTEs.
  *   <li>If the page was never written to, {@link #drop} frees it. Otherwise {@link #writepage} moves it from the page
  *       cache to the swap cache, and {@link Reclaim} then writes it to the swap device.
  * </ol>
  *
- * <p>To give up between two steps, reclaim calls {@link #putback}, which unlocks the page.
+ * <p>To give up between two steps, reclaim calls {@link #putback}, which undoes {@link #isolate}.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
@@ -56,11 +56,6 @@ public class Pageout extends KernelPath {
 
     public Pageout(Core k) {
         super(k);
-    }
-
-    /** Requires a page that {@link #isolate} has locked. */
-    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
-        return k.guards.isolated(pfn, FolioLock.PAGEOUT);
     }
 
     /** {@code isolate_lru_folios}: locks a page cache page and takes a reference. */
@@ -124,7 +119,7 @@ public class Pageout extends KernelPath {
         }
         boolean isUnused = k.frames.refcount(pfn) == CACHED_AND_ISOLATED;
         if (isUnused) {
-            // Leave a hole in the file, and drop the page cache's reference. unlock then drops the last reference.
+            // Leave a hole in the file, and drop the page cache's reference. The next call drops the last one.
             k.cache.delete(k.cache.offset(pfn));
             k.release.put(pfn);
         }
@@ -218,5 +213,10 @@ public class Pageout extends KernelPath {
         }
         k.release.unlock(pfn);
         return ResultCode.OK;
+    }
+
+    /** Requires a page that {@link #isolate} has locked. */
+    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
+        return k.guards.isolated(pfn, FolioLock.PAGEOUT);
     }
 }

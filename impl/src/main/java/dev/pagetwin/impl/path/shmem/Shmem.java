@@ -102,19 +102,6 @@ public class Shmem extends KernelPath {
 
     // ---- faults
 
-    /** Requires that a fault may begin at the address, and that its VMA is shared and readable. */
-    private @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
-        Rejection rejection = k.guards.canBeginFault(mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        byte vma = k.mms.vma(mm, va);
-        if (!VmaFlags.shared(vma)) {
-            return Rejection.NOT_FILE_BACKED;
-        }
-        return VmaFlags.prot(vma).readable() ? null : Rejection.NOT_PERMITTED;
-    }
-
     /** {@code shmem_fault} and {@code finish_fault}: maps a page of the page cache, with the VMA's protection. */
     public long fault(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = faultGuard(mm, va, write);
@@ -133,7 +120,7 @@ public class Shmem extends KernelPath {
 
     /** Requires an empty PTE, a VMA that permits the access, and an unlocked page in the page cache. */
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va, boolean write) {
-        Rejection rejection = canBeginFault(mm, va);
+        Rejection rejection = canBeginSharedFault(mm, va);
         if (rejection != null) {
             return rejection;
         }
@@ -154,6 +141,19 @@ public class Shmem extends KernelPath {
         return k.mapping.waitsForTags(entry(mm, va, pfn, write)) ? Rejection.TAGS_LOCKED : null;
     }
 
+    /** Requires that a fault may begin at the address, and that its VMA is shared and readable. */
+    private @Nullable Rejection canBeginSharedFault(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        byte vma = k.mms.vma(mm, va);
+        if (!VmaFlags.shared(vma)) {
+            return Rejection.NOT_FILE_BACKED;
+        }
+        return VmaFlags.prot(vma).readable() ? null : Rejection.NOT_PERMITTED;
+    }
+
     /** The PTE that a fault installs: with the VMA's full protection, and dirty for a write. */
     protected long entry(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
         byte vma = k.mms.vma(mm, va);
@@ -167,7 +167,7 @@ public class Shmem extends KernelPath {
      * page, takes a reference to it.
      */
     public long lookup(int mm, @VpnNo int va) {
-        Rejection rejection = canBeginFault(mm, va);
+        Rejection rejection = canBeginSharedFault(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -197,13 +197,13 @@ public class Shmem extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         int off = k.mms.offset(mm, k.calls.va(mm));
         k.calls.end(mm);
-        boolean unchanged = unchanged(off, slot, pfn);
-        if (unchanged) {
+        boolean isStillSwapped = unchanged(off, slot, pfn);
+        if (isStillSwapped) {
             moveToPageCache(off, slot, pfn);
         }
         // Drop the reference that the fault has held since lookup or read.
         k.release.put(pfn);
-        return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
+        return isStillSwapped ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
     /** Requires a fault that {@link #lookup} has begun, and whose page is ready to be moved. */
@@ -274,13 +274,15 @@ public class Shmem extends KernelPath {
     /** {@code shmem_unuse}: swapoff moves a page from the swap cache to the page cache. */
     public long unuse(int off) {
         @SlotNo int slot = k.cache.slot(off);
-        // Swapoff must be running on the slot's device. If the offset has no slot, a swapoff on any device passes here.
-        boolean onOtherDevice = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF;
-        if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
+        if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
         }
         if (slot == Ids.NO_SLOT) {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);
+        }
+        if (k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF) {
+            // The swapoff is for another device.
+            return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
         }
         @PfnNo int pfn = k.swap.cachedAt(slot);
         Rejection rejection = requireIdlePage(pfn);

@@ -75,10 +75,7 @@ public class LazyFree extends KernelPath {
         k.zap.freeSwapAndCache(slot);
     }
 
-    /**
-     * Whether the page can become lazyfree. It must not be a KSM page or part of a large folio, and no other process
-     * may need its content. If it is in the swap cache, it must be possible to remove it from there.
-     */
+    /** Whether the page can become lazyfree. */
     private boolean canMark(int mm, @PfnNo int pfn) {
         if (k.frames.large(pfn) || isKsm(pfn)) {
             return false;
@@ -87,14 +84,12 @@ public class LazyFree extends KernelPath {
         if (!isSafeForOthers) {
             return false;
         }
-        // Linux locks the page only to remove it from the swap cache or to clear its dirty flag. If another thread
-        // holds the lock, Linux skips the page.
-        boolean cached = k.frames.inSwapCache(pfn);
-        boolean needsLock = cached || k.frames.dirty(pfn);
-        if (needsLock && k.frames.locked(pfn)) {
-            return false;
+        if (k.frames.inSwapCache(pfn)) {
+            // The page must leave the swap cache. So it must be unlocked and idle, and no swap entry may need its slot.
+            return k.release.canFreeSwap(pfn);
         }
-        return !cached || k.release.canFreeSwap(pfn);
+        // To clear the dirty flag, Linux must lock the page. If another thread holds the lock, Linux skips the page.
+        return !(k.frames.dirty(pfn) && k.frames.locked(pfn));
     }
 
     /** {@code PageKsm}. A KSM page must keep its content, since KSM may map it into another process at any time. */
@@ -108,9 +103,11 @@ public class LazyFree extends KernelPath {
     }
 
     /**
-     * Whether {@code mm} may mark a folio lazyfree although other processes map it too. Those processes must not lose
-     * their data. Reclaim never discards a folio that has a dirty PTE, so they are safe if all their PTEs are dirty.
-     * The folio itself must be clean, unlocked and outside the swap cache.
+     * Whether {@code mm} may mark a folio lazyfree although other processes map it too. For example, parent and child
+     * share a page after fork, and the child gives it up. If the parent's PTE is dirty, its data is safe, because
+     * reclaim never discards a folio that has a dirty PTE. If the parent's PTE is clean, the page must not be marked.
+     *
+     * <p>The folio itself must also be clean, unlocked and outside the swap cache.
      */
     public boolean sparesOtherProcesses(int mm, @PfnNo int pfn) {
         if (k.frames.dirty(pfn) || k.frames.inSwapCache(pfn) || k.frames.locked(pfn)) {
@@ -121,7 +118,7 @@ public class LazyFree extends KernelPath {
             return true;
         }
         for (int other = 0; other < k.geometry.mms(); other++) {
-            if (other != mm && k.mms.alive(other) && hasCleanPte(other, k.frames.head(pfn))) {
+            if (other != mm && k.mms.alive(other) && mapsWithCleanPte(other, k.frames.head(pfn))) {
                 return false;
             }
         }
@@ -129,7 +126,7 @@ public class LazyFree extends KernelPath {
     }
 
     /** Whether the address space maps any page of the folio with a clean PTE. */
-    private boolean hasCleanPte(int mm, @PfnNo int head) {
+    private boolean mapsWithCleanPte(int mm, @PfnNo int head) {
         // firstWithPage finds the next present PTE or migration entry in a range, or returns NO_VPN.
         @VpnNo int va = k.mms.firstWithPage(mm, /* first= */ 0, k.mms.lastVa());
         while (va != Ids.NO_VPN) {
@@ -166,36 +163,41 @@ public class LazyFree extends KernelPath {
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = canDiscard(mm, va);
-        if (rejection == null && k.mms.isPmdMapped(mm, va)) {
-            rejection = Rejection.PMD_MAPPED;
-        }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
+        }
+        if (k.mms.isPmdMapped(mm, va)) {
+            return ResultCode.rejected(Rejection.PMD_MAPPED);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         // If the PTE is dirty, mark the folio dirty, so that isRedirtied sees it.
         k.release.keepDirty(pte, pfn);
         if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
-            if (k.frames.large(pfn)) {
-                // Linux clears the PTE before these tests, and restores it now. That breaks up any contpte block, a
-                // group of PTEs that share one TLB entry. Only large folios have such blocks, so do the same for them.
-                long restored = k.mms.clearPte(mm, va);
-                k.mms.setPte(mm, va, restored);
-            }
-            k.frames.setLazyFree(pfn, false);
-            return ResultCode.failed(Errno.EBUSY);
+            return keepMapped(mm, va, pfn);
         }
         long cleared = k.mms.clearPte(mm, va);
-        if (PteCodec.isDirty(cleared) && !PteCodec.isDirty(pte)) {
-            // The model can simulate another CPU that stores to the page just before the PTE is cleared. That has
-            // happened, so put the PTE back.
+        // The model can simulate another CPU that stores to the page just before the PTE is cleared.
+        boolean hasRacingStore = PteCodec.isDirty(cleared) && !PteCodec.isDirty(pte);
+        if (hasRacingStore) {
             k.mms.setPte(mm, va, cleared);
             return keepRedirtied(pfn);
         }
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
         return ResultCode.OK;
+    }
+
+    /** Gives up on discarding a folio that is still needed: it is no longer lazyfree, and the step fails with EBUSY. */
+    private long keepMapped(int mm, @VpnNo int va, @PfnNo int pfn) {
+        if (k.frames.large(pfn)) {
+            // Linux clears the PTE before it decides to give up, and then restores it. That is visible only in a large
+            // folio, where it breaks up a contpte block (a group of PTEs that share one TLB entry).
+            long cleared = k.mms.clearPte(mm, va);
+            k.mms.setPte(mm, va, cleared);
+        }
+        k.frames.setLazyFree(pfn, false);
+        return ResultCode.failed(Errno.EBUSY);
     }
 
     /** Gives up on discarding a folio to which another CPU has just stored: marks it dirty, and fails with EBUSY. */

@@ -68,16 +68,6 @@ public class Reclaim extends KernelPath {
         super(k);
     }
 
-    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
-        return k.guards.isolated(pfn, FolioLock.RECLAIM);
-    }
-
-    /** Isolates the folio: takes a reference and the folio lock. */
-    private void lockAndTakeReference(@PfnNo int pfn) {
-        k.frames.get(pfn);
-        k.frames.setLock(pfn, FolioLock.RECLAIM);
-    }
-
     // ---- isolation
 
     /**
@@ -157,6 +147,16 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Isolates the folio: takes a reference and the folio lock. */
+    private void lockAndTakeReference(@PfnNo int pfn) {
+        k.frames.get(pfn);
+        k.frames.setLock(pfn, FolioLock.RECLAIM);
+    }
+
+    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
+        return k.guards.isolated(pfn, FolioLock.RECLAIM);
+    }
+
     // ---- unmap
 
     /**
@@ -175,11 +175,7 @@ public class Reclaim extends KernelPath {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         @SlotNo int slot = k.frames.slot(pfn);
-        if (dupFails) {
-            return ResultCode.failed(Errno.ENOMEM);
-        }
-        boolean duplicated = k.swap.duplicate(slot);
-        if (!duplicated) {
+        if (dupFails || !k.swap.duplicate(slot)) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         // Read PageAnonExclusive before saveAndShare clears it, because the swap entry must record it.
@@ -309,7 +305,7 @@ public class Reclaim extends KernelPath {
         boolean saved = prepareToSwap(pfn, slot);
         k.tagAccess.endAllocations();
         if (!saved) {
-            // Keeps the folio dirty, since it was not written.
+            // Keep the folio dirty, since it was not written.
             k.frames.setDirty(pfn, true);
             k.release.unlock(pfn);
             return ResultCode.failed(Errno.ENOMEM);

@@ -9,6 +9,7 @@ import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
@@ -57,20 +58,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public class SwapIn extends KernelPath {
     public SwapIn(Core k) {
         super(k);
-    }
-
-    /**
-     * Whether the fault in progress is in a shared VMA. The class {@code Shmem} begins and ends such a fault, and uses
-     * only {@link #read} and {@link #retry} of this class.
-     */
-    private boolean isFaultInSharedVma(int mm) {
-        // Only a shared VMA has a file offset. A private VMA has -1.
-        return k.mms.offset(mm, k.calls.va(mm)) >= 0;
-    }
-
-    /** Whether the fault in progress is in a VMA with {@code VM_MTE}. */
-    public boolean tagged(int mm) {
-        return VmaFlags.mte(k.mms.vma(mm, k.calls.va(mm)));
     }
 
     // ---- lookup
@@ -138,16 +125,6 @@ public class SwapIn extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Requires a swap-in fault in progress that has no page yet. */
-    public @Nullable Rejection needsPage(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
-        if (rejection != null) {
-            return rejection;
-        }
-        boolean hasPage = k.calls.page(mm) != Ids.NO_PFN;
-        return hasPage ? Rejection.CACHED : null;
-    }
-
     /**
      * Requires a fault without a page, a slot that nobody else has read, and a free frame. A bypass also needs a
      * private VMA.
@@ -168,12 +145,74 @@ public class SwapIn extends KernelPath {
         return k.guards.canAllocate(pfn, tagged(mm));
     }
 
+    /** Requires a swap-in fault in progress that has no page yet. */
+    public @Nullable Rejection needsPage(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
+        if (rejection != null) {
+            return rejection;
+        }
+        boolean hasPage = k.calls.page(mm) != Ids.NO_PFN;
+        return hasPage ? Rejection.CACHED : null;
+    }
+
     /** Whether a read may bypass the swap cache: the device is synchronous, and the swap count is 1. */
     public boolean bypassesSwapCache(@SlotNo int slot) {
         return k.tuning.syncDevice() && k.swap.count(slot) == 1;
     }
 
     // ---- map
+
+    /**
+     * The rest of {@code do_swap_page}, under the folio lock and the page table lock. Fails with EAGAIN if the folio or
+     * PTE changed.
+     */
+    public long map(int mm) {
+        return finishFault(mm, /* allowWrite= */ false);
+    }
+
+    /**
+     * Does the work of {@link #map}. Other paths call it too, to finish a write fault or a fault on a large folio.
+     *
+     * @param allowWrite whether an exclusive page gets a writable PTE. Otherwise the PTE is at most read-only
+     */
+    public long finishFault(int mm, boolean allowWrite) {
+        Rejection rejection = canMap(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = k.calls.page(mm);
+        // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.
+        if (k.calls.bypass(mm) && k.frames.order(pfn) > 0) {
+            return ResultCode.rejected(Rejection.LARGE);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        // The fault must wait if its PTE would give access to tags that another task is still initialising.
+        if (k.mapping.waitsForTags(newPte)) {
+            return ResultCode.rejected(Rejection.TAGS_LOCKED);
+        }
+        @SlotNo int slot = k.calls.slot(mm);
+        boolean bypass = k.calls.bypass(mm);
+        k.calls.end(mm);
+        if (!folioUnchanged(pfn, slot, bypass) || !pteSame(mm, va, slot)) {
+            // Another thread has changed the swap cache or the PTE.
+            abandonPage(pfn, slot, bypass);
+            return ResultCode.failed(Errno.EAGAIN);
+        }
+        boolean isExclusive = exclusive(k.mms.pte(mm, va), bypass);
+        // Set PageAnonExclusive again if the page is exclusive.
+        k.mapping.prepareRemap(pfn, isExclusive);
+        mapPage(mm, va, slot, pfn, bypass, allowWrite);
+        return ResultCode.OK;
+    }
+
+    /** Gives up the fault's page, and its claim on the slot, so that the fault can start again. */
+    private void abandonPage(@PfnNo int pfn, @SlotNo int slot, boolean bypass) {
+        k.release.put(pfn);
+        if (bypass) {
+            unclaim(slot);
+        }
+    }
 
     /**
      * Requires a swap-in fault in a private VMA. The fault must have found or read its page, which must be unlocked.
@@ -191,53 +230,6 @@ public class SwapIn extends KernelPath {
             return Rejection.NOT_CACHED;
         }
         return k.frames.locked(pfn) ? Rejection.FOLIO_LOCKED : null;
-    }
-
-    /**
-     * The rest of {@code do_swap_page}, under the folio lock and the page table lock. Fails with EAGAIN if the folio or
-     * PTE changed.
-     */
-    public long map(int mm) {
-        return finishFault(mm, /* writable= */ false);
-    }
-
-    /**
-     * Does the work of {@link #map}. Other paths call it too, to finish a write fault or a fault on a large folio.
-     *
-     * @param writable whether an exclusive page gets a writable PTE. Otherwise the PTE is at most read-only
-     */
-    public long finishFault(int mm, boolean writable) {
-        Rejection rejection = canMap(mm);
-        if (rejection != null) {
-            return ResultCode.rejected(rejection);
-        }
-        @PfnNo int pfn = k.calls.page(mm);
-        // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.
-        if (k.calls.bypass(mm) && k.frames.order(pfn) > 0) {
-            return ResultCode.rejected(Rejection.LARGE);
-        }
-        @VpnNo int va = k.calls.va(mm);
-        // swappedIn builds the PTE that the fault would install. The fault must wait if that PTE would give access to
-        // tags that another task is still initialising.
-        if (k.mapping.waitsForTags(k.mapping.swappedIn(mm, va, pfn))) {
-            return ResultCode.rejected(Rejection.TAGS_LOCKED);
-        }
-        @SlotNo int slot = k.calls.slot(mm);
-        boolean bypass = k.calls.bypass(mm);
-        k.calls.end(mm);
-        if (folioUnchanged(pfn, slot, bypass) && pteSame(mm, va, slot)) {
-            boolean isExclusive = exclusive(k.mms.pte(mm, va), bypass);
-            // Set PageAnonExclusive again if the page is exclusive.
-            k.mapping.prepareRemap(pfn, isExclusive);
-            mapPage(mm, va, slot, pfn, bypass, writable);
-            return ResultCode.OK;
-        }
-        // Another thread has changed the PTE or the swap cache. Give the page up, so that the fault can start again.
-        k.release.put(pfn);
-        if (bypass) {
-            unclaim(slot);
-        }
-        return ResultCode.failed(Errno.EAGAIN);
     }
 
     /** Whether the page is still in the swap cache for the slot, or bypassed the swap cache. */
@@ -258,11 +250,13 @@ public class SwapIn extends KernelPath {
      * Restores the page's tags, maps the page, and only then drops the swap count, because freeing the slot also frees
      * its saved tags. The reference that the fault holds becomes the reference of the new PTE.
      */
-    protected void mapPage(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean writable) {
+    protected void mapPage(
+            int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean allowWrite) {
         restore(slot, pfn, bypass);
+        long newPte = k.mapping.swappedIn(mm, va, pfn);
         // Some architectures restore the tags of the whole folio in the call above. Others use this hook for each PTE.
-        k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
-        install(mm, va, slot, pfn, writable);
+        k.arch.restoreOne(mm, va, newPte, slot, pfn);
+        install(mm, va, slot, pfn, allowWrite);
         swapFree(slot);
         if (bypass) {
             unclaim(slot);
@@ -274,7 +268,10 @@ public class SwapIn extends KernelPath {
         k.mapping.swapRestore(slot, pfn);
     }
 
-    /** Whether the page is exclusive: the swap entry says so, or the read bypassed the swap cache. */
+    /**
+     * Whether the page is exclusive, which means that no other process shares it. Either the swap entry says so, or the
+     * read has bypassed the swap cache, which it does only for a slot with a single swap entry.
+     */
     public boolean exclusive(long entry, boolean bypass) {
         return bypass || PteCodec.swapExclusive(entry);
     }
@@ -287,13 +284,14 @@ public class SwapIn extends KernelPath {
     /**
      * Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}.
      *
-     * @param writable whether an exclusive page gets a writable PTE
+     * @param allowWrite whether an exclusive page gets a writable PTE
      */
-    public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean writable) {
+    public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean allowWrite) {
+        // The PTE starts with at most read access.
         long pte = k.mapping.swappedIn(mm, va, pfn);
-        if (writable && mayWrite(pfn)) {
-            // swappedIn never grants write access, so build the PTE again with the VMA's full protection.
-            pte = PteCodec.present(pfn, VmaFlags.prot(k.mms.vma(mm, va)), PteCodec.isTagged(pte), /* dirty= */ false);
+        if (allowWrite && mayWrite(pfn)) {
+            Prot vmaProt = VmaFlags.prot(k.mms.vma(mm, va));
+            pte = PteCodec.present(pfn, vmaProt, PteCodec.isTagged(pte), /* dirty= */ false);
         }
         k.mapping.map(mm, va, pte);
         k.arch.doSwapPage(mm, va, pte, slot, pfn);
@@ -324,5 +322,21 @@ public class SwapIn extends KernelPath {
         }
         k.calls.end(mm);
         return ResultCode.OK;
+    }
+
+    // ---- the VMA of the fault
+
+    /**
+     * Whether the fault in progress is in a shared VMA. The class {@code Shmem} begins and ends such a fault, and uses
+     * only {@link #read} and {@link #retry} of this class.
+     */
+    private boolean isFaultInSharedVma(int mm) {
+        // Only a shared VMA has a file offset. A private VMA has -1.
+        return k.mms.offset(mm, k.calls.va(mm)) >= 0;
+    }
+
+    /** Whether the fault in progress is in a VMA with {@code VM_MTE}. */
+    public boolean tagged(int mm) {
+        return VmaFlags.mte(k.mms.vma(mm, k.calls.va(mm)));
     }
 }

@@ -38,6 +38,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A page that can never get tag storage is migrated instead, by {@link #evacuate}.
  *
+ * <p>{@link TaggedAlloc} begins reservations too, for a <em>new folio</em> that a fault has allocated but not yet
+ * mapped. Those also continue with {@link #claim} or {@link #fail}.
+ *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
  * state ({@link Core}), of which this class uses:
  *
@@ -68,51 +71,13 @@ public class Storage extends KernelPath {
 
     private final Mprotect mprotect;
     private final Migrate migrate;
-    private final Pin pin;
+    private final Pin pinPath;
 
     public Storage(Core k) {
         super(k);
         mprotect = new Mprotect(k);
         migrate = new Migrate(k);
-        pin = new Pin(k);
-    }
-
-    /** Requires a fault-on-access PTE that is not part of a PMD mapping. */
-    private @Nullable Rejection requireFaultOnAccess(int mm, @VpnNo int va) {
-        Rejection rejection = k.guards.canBeginFault(mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        // isWaiting means that the PTE is fault-on-access.
-        if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
-            return Rejection.NOT_WAITING;
-        }
-        return k.mms.isPmdMapped(mm, va) ? Rejection.PMD_MAPPED : null;
-    }
-
-    // ---- map
-
-    /** Restores the VMA's protection to the PTE once its page has tag storage. */
-    public long map(int mm, @VpnNo int va) {
-        Rejection rejection = requireFaultOnAccess(mm, va);
-        if (rejection != null) {
-            return ResultCode.rejected(rejection);
-        }
-        // Build the PTE with the VMA's protection, as mprotect does.
-        long newPte = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
-        if (!hasTagStorage(PteCodec.pfn(newPte))) {
-            return ResultCode.rejected(Rejection.NO_STORAGE);
-        }
-        // The step must wait while another task initialises the page's tags.
-        if (k.mapping.waitsForTags(newPte)) {
-            return ResultCode.rejected(Rejection.TAGS_LOCKED);
-        }
-        k.mapping.setPte(mm, va, newPte);
-        return ResultCode.OK;
-    }
-
-    protected boolean hasTagStorage(@PfnNo int pfn) {
-        return k.storage.hasStorage(pfn);
+        pinPath = new Pin(k);
     }
 
     // ---- reserve
@@ -161,11 +126,15 @@ public class Storage extends KernelPath {
         if (claimedByAnother()) {
             return Rejection.STORAGE_LOCKED;
         }
-        // The fault must wait for a locked folio, with one exception. The model's migration locks its source before it
-        // allocates the destination, whereas Linux locks it afterwards. So the lock is ignored while the destination
-        // is allocated but not yet copied to (awaitsCopy).
-        boolean mustWaitForLock = k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn);
-        return mustWaitForLock ? Rejection.FOLIO_LOCKED : null;
+        return mustWaitForFolioLock(pfn) ? Rejection.FOLIO_LOCKED : null;
+    }
+
+    /**
+     * Whether the folio is locked, and would be locked in Linux too. The model's migration locks its source earlier
+     * than Linux does. So the lock is ignored while the destination is allocated but not yet copied to.
+     */
+    private boolean mustWaitForFolioLock(@PfnNo int pfn) {
+        return k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn);
     }
 
     /** Whether another fault is reserving tag storage, and so holds the tag storage mutex. */
@@ -188,36 +157,32 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = k.calls.page(mm);
         @PfnNo int next = k.storage.nextBlock(pfn, block);
-        if (next != Ids.NO_PFN) {
-            // Go on to the next block, with no failed attempts so far.
+        if (next == Ids.NO_PFN) {
+            finishReservation(mm, pfn);
+        } else {
             k.calls.reserveNext(mm, next, /* tries= */ 0);
-            return ResultCode.OK;
         }
-        // That was the last block, so the folio now has its tag storage.
+        return ResultCode.OK;
+    }
+
+    /** Gives the folio its tag storage, and ends the fault. */
+    private void finishReservation(int mm, @PfnNo int pfn) {
         k.storage.finish(pfn);
-        if (k.calls.allocating(mm)) {
-            // This reservation was begun not by reserve(), but by a fault that has allocated a new tagged folio (class
-            // TaggedAlloc). That fault now maps its folio.
+        boolean isNewFolio = k.calls.allocating(mm);
+        if (isNewFolio) {
             k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
             // Drop the reference that reserve() took.
             k.release.put(pfn);
         }
         k.calls.end(mm);
-        return ResultCode.OK;
     }
 
     // ---- fail
 
     /**
      * Makes the attempt to take the next block fail. A busy block gets {@link Calls#MAX_TRIES} attempts in all, and the
-     * result is EAGAIN while attempts remain. Any other failure rolls the reservation back. Then:
-     *
-     * <ul>
-     *   <li>If the fault had just allocated the folio (see {@link TaggedAlloc}), the folio is freed.
-     *   <li>If the folio is mapped and the block stayed busy, the folio begins to migrate to other frames, which may
-     *       have blocks that can be emptied.
-     * </ul>
+     * result is EAGAIN while attempts remain. Any other failure ends the reservation.
      *
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
@@ -239,11 +204,19 @@ public class Storage extends KernelPath {
             k.calls.reserveNext(mm, block, Math.min(failedTries, Calls.MAX_TRIES - 1));
             return ResultCode.failed(Errno.EAGAIN);
         }
+        return giveUp(mm, pfn, why);
+    }
+
+    /**
+     * Rolls the reservation back, and ends the fault. A new folio is freed. A mapped folio whose block stayed busy
+     * begins to migrate, because other frames may have blocks that can be emptied.
+     */
+    private long giveUp(int mm, @PfnNo int pfn, int why) {
         abort(pfn, why);
         Errno errno = why == SIGNAL ? Errno.EINTR : Errno.ENOMEM;
-        boolean allocating = k.calls.allocating(mm);
+        boolean isNewFolio = k.calls.allocating(mm);
         k.calls.end(mm);
-        if (allocating) {
+        if (isNewFolio) {
             freeNewFolio(pfn);
             return ResultCode.failed(errno);
         }
@@ -256,7 +229,7 @@ public class Storage extends KernelPath {
         return hasOtherReferences ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
     }
 
-    /** Gives back the folio of a tagged allocation that has failed. */
+    /** Frees a new folio for which no tag storage could be reserved. */
     protected void freeNewFolio(@PfnNo int pfn) {
         k.release.put(pfn);
     }
@@ -298,6 +271,31 @@ public class Storage extends KernelPath {
         return k.frames.pincount(pfn) > 0;
     }
 
+    // ---- map
+
+    /** Restores the VMA's protection to the PTE once its page has tag storage. */
+    public long map(int mm, @VpnNo int va) {
+        Rejection rejection = requireFaultOnAccess(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        // Build the PTE with the VMA's protection, as mprotect does.
+        long newPte = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
+        if (!hasTagStorage(PteCodec.pfn(newPte))) {
+            return ResultCode.rejected(Rejection.NO_STORAGE);
+        }
+        // The step must wait while another task initialises the page's tags.
+        if (k.mapping.waitsForTags(newPte)) {
+            return ResultCode.rejected(Rejection.TAGS_LOCKED);
+        }
+        k.mapping.setPte(mm, va, newPte);
+        return ResultCode.OK;
+    }
+
+    protected boolean hasTagStorage(@PfnNo int pfn) {
+        return k.storage.hasStorage(pfn);
+    }
+
     // ---- evacuate
 
     /**
@@ -313,6 +311,19 @@ public class Storage extends KernelPath {
         return k.storage.folioTaggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);
     }
 
+    /** Requires a fault-on-access PTE that is not part of a PMD mapping. */
+    private @Nullable Rejection requireFaultOnAccess(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        // isWaiting means that the PTE is fault-on-access.
+        if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
+            return Rejection.NOT_WAITING;
+        }
+        return k.mms.isPmdMapped(mm, va) ? Rejection.PMD_MAPPED : null;
+    }
+
     // ---- pin
 
     /**
@@ -320,6 +331,6 @@ public class Storage extends KernelPath {
      * lies in a lent block. The block then cannot be emptied, which is why this step belongs to tag storage.
      */
     public long pin(int mm, @VpnNo int va, boolean write) {
-        return pin.pinShortTerm(mm, va, write);
+        return pinPath.pinShortTerm(mm, va, write);
     }
 }

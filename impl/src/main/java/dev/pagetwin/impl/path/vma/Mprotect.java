@@ -62,26 +62,24 @@ public class Mprotect extends KernelPath {
         }
         // A PMD mapping that lies only partly in the range must be split into PTEs.
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
-        int next = va;
-        while (next < va + len) {
-            next += changeVmaRun(mm, Ids.vpn(next), va + len - next, prot, mte);
-        }
+        changeVmas(mm, va, len, prot, mte);
         proceed(mm, va, Ids.vpn(va + len - 1));
         return ResultCode.OK;
     }
 
-    /**
-     * Changes the VMA flags of one <em>run</em>: the consecutive pages from {@code va} that have equal flags, but at
-     * most {@code maxPages}. Returns the number of pages changed.
-     */
-    private int changeVmaRun(int mm, @VpnNo int va, int maxPages, Prot prot, boolean mte) {
-        int runLength = k.mms.vmaRunLength(mm, va, maxPages);
-        k.mms.setVmas(mm, va, runLength, changed(k.mms.vma(mm, va), prot, mte));
-        return runLength;
+    /** Changes the VMA flags of the range. Consecutive pages that have equal flags are changed together. */
+    private void changeVmas(int mm, @VpnNo int first, int len, Prot prot, boolean mte) {
+        int done = 0;
+        while (done < len) {
+            @VpnNo int va = Ids.vpn(first + done);
+            int equalPages = k.mms.vmaRunLength(mm, va, len - done);
+            k.mms.setVmas(mm, va, equalPages, newVmaFlags(k.mms.vma(mm, va), prot, mte));
+            done += equalPages;
+        }
     }
 
     /** The new flags of a VMA. Once {@code VM_MTE} is set, mprotect cannot clear it. */
-    protected byte changed(byte vma, Prot prot, boolean mte) {
+    protected byte newVmaFlags(byte vma, Prot prot, boolean mte) {
         return VmaFlags.changed(vma, prot, mte || VmaFlags.mte(vma));
     }
 
@@ -98,16 +96,178 @@ public class Mprotect extends KernelPath {
         }
     }
 
-    /** {@link #newPte(int, int)} for the PTE that the call changes next. */
-    private long newPte(int mm) {
-        return newPte(mm, k.calls.va(mm));
+    // ---- tag initialisation
+
+    /** Zeroes the tags of the next page. {@link #changePte} completes their initialisation. */
+    public long clearTags(int mm) {
+        Rejection rejection = canClearTags(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        // Takes PG_mte_lock and zeroes the tags.
+        k.arch.clearTags(PteCodec.pfn(computeNewPte(mm, va)));
+        // Stay at the same PTE, and record that this step has run.
+        k.calls.protect(mm, va, k.calls.last(mm), /* clearing= */ true);
+        return ResultCode.OK;
     }
+
+    /** Checks the preconditions for initialising the tags of the next page. */
+    @Nullable
+    Rejection canClearTags(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        if (rejection != null) {
+            return rejection;
+        }
+        @VpnNo int va = k.calls.va(mm);
+        long newPte = computeNewPte(mm, va);
+        if (newPte == PteCodec.NONE) {
+            return Rejection.NOT_PRESENT;
+        }
+        if (k.mms.isPmdMapped(mm, va)) {
+            return Rejection.PMD_MAPPED;
+        }
+        boolean hasClearedTags = k.calls.clearing(mm);
+        if (hasClearedTags || !needsTagInit(newPte)) {
+            return Rejection.TAGS_VALID;
+        }
+        return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
+    }
+
+    /**
+     * Whether the page's tags must be initialised before this PTE is installed. That is so if the PTE gives access to
+     * the tags, and the page has memory for tags but is not tagged yet.
+     */
+    public boolean needsTagInit(long newPte) {
+        @PfnNo int pfn = PteCodec.pfn(newPte);
+        return PteCodec.exposesTags(newPte) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
+    }
+
+    // ---- PTE update
+
+    /** Gives the next PTE, PMD or migration entry the VMA's protection, and advances the call. */
+    public long changePte(int mm) {
+        Rejection rejection = canChangePte(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
+        int pages = k.mms.pages(mm, va);
+        if (k.mms.isPmdMapped(mm, va)) {
+            changeHugePmd(mm, va);
+        } else {
+            changeOnePte(mm, va);
+        }
+        proceed(mm, va + pages, k.calls.last(mm));
+        return ResultCode.OK;
+    }
+
+    /** Checks the preconditions for changing the next PTE or PMD. */
+    public @Nullable Rejection canChangePte(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        if (rejection != null) {
+            return rejection;
+        }
+        boolean hasClearedTags = k.calls.clearing(mm);
+        if (hasClearedTags) {
+            // This call holds the page's PG_mte_lock itself, and has nothing to wait for.
+            return null;
+        }
+        @VpnNo int va = k.calls.va(mm);
+        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
+        int pages = k.mms.pages(mm, va);
+        for (int i = 0; i < pages; i++) {
+            // The step must wait if the new PTE would give access to tags that another task is still initialising.
+            if (k.mapping.waitsForTags(computeNewPte(mm, Ids.vpn(va + i)))) {
+                return Rejection.TAGS_LOCKED;
+            }
+        }
+        long newPte = computeNewPte(mm, va);
+        // A PTE needs the step clearTags first. A PMD does not, because changeHugePmd initialises the tags itself.
+        boolean mustClearTagsFirst = pages == 1 && newPte != PteCodec.NONE && needsTagInit(newPte);
+        return mustClearTagsFirst ? Rejection.TAGS_NOT_CLEARED : null;
+    }
+
+    /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */
+    private void changeHugePmd(int mm, @VpnNo int va) {
+        if (PteCodec.isPresent(k.mms.pte(mm, va))) {
+            k.pmd.change(mm, va, computeNewPte(mm, va));
+        } else {
+            // The PMD is a migration entry.
+            k.mms.setPmd(mm, va, PteCodec.migrationReadOnly(k.mms.pte(mm, va)));
+        }
+    }
+
+    /** Changes a PTE that maps an ordinary page or the zero page, or is a migration entry. */
+    private void changeOnePte(int mm, @VpnNo int va) {
+        long newPte = computeNewPte(mm, va);
+        boolean mapsOrdinaryPage = newPte != PteCodec.NONE;
+        long oldPte = PteCodec.NONE;
+        if (mapsOrdinaryPage) {
+            // modify_prot_start_ptes clears the PTE and returns its last value. Hardware may have made the PTE young or
+            // dirty since it was read above, so copy those two bits.
+            oldPte = k.mms.tables().modifyProtStart(mm, va, /* count= */ 1);
+            newPte = PteCodec.withFlagsOf(newPte, oldPte);
+        }
+        if (k.calls.sawUntagged(mm)) {
+            // This call has lost a race to initialise the tags.
+            // This call has lost a race to initialise the tags.
+            resumeTagInit(mm, va, oldPte, newPte);
+        } else if (mapsOrdinaryPage) {
+            commit(mm, va, oldPte, newPte);
+        } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
+            changeMigration(mm, va);
+        } else if (PteCodec.isZero(k.mms.pte(mm, va))) {
+            k.mms.setPte(mm, va, changedZero(k.mms.pte(mm, va), k.mms.vma(mm, va)));
+        }
+    }
+
+    /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
+    private void commit(int mm, @VpnNo int va, long oldPte, long newPte) {
+        // If the PTE is tagged but its page has no memory for tags yet, the entry is made inaccessible.
+        long entry = k.mapping.withStorageCheck(newPte);
+        // Call the set_pte_at hook.
+        k.mapping.syncTags(mm, va, entry);
+        k.mms.tables().modifyProtCommit(mm, va, oldPte, entry, /* count= */ 1);
+    }
+
+    /**
+     * Finishes a tag initialisation that has lost a race:
+     *
+     * <ol>
+     *   <li>In the optional step {@link TagInit}, this task tested {@code PG_mte_tagged} and found it clear.
+     *   <li>Another task then tagged the page.
+     *   <li>This task now goes on as if the page were still untagged. It calls the hook that zeroes the tags, and
+     *       installs the PTE. Correct hooks notice the race when they take a lock.
+     * </ol>
+     */
+    private void resumeTagInit(int mm, @VpnNo int va, long oldPte, long newPte) {
+        @PfnNo int pfn = PteCodec.pfn(newPte);
+        Runnable zeroTags = () -> k.arch.clearTags(pfn);
+        Runnable installPte = () -> commit(mm, va, oldPte, newPte);
+        // Run both actions. To each, the page looks untagged until the action takes a lock or writes.
+        k.tagAccess.staleFlags().resume(pfn, zeroTags, installPte);
+    }
+
+    /**
+     * Makes a migration entry read-only, whatever the VMA permits. {@code remove_migration_pte} applies the VMA's
+     * protection later.
+     */
+    private void changeMigration(int mm, @VpnNo int va) {
+        long pte = k.mms.pte(mm, va);
+        boolean shared = VmaFlags.shared(k.mms.vma(mm, va));
+        // Both new entries are read-only. In a shared VMA the entry is also not exclusive, as no shmem page is.
+        k.mms.setPte(mm, va, shared ? PteCodec.migrationShared(pte) : PteCodec.migrationReadOnly(pte));
+    }
+
+    // ---- the new value of a PTE
 
     /**
      * Computes the value that mprotect will give the PTE. Returns {@link PteCodec#NONE} if the PTE maps no ordinary
      * page, for example because it is a migration entry or maps the zero page.
      */
-    private long newPte(int mm, @VpnNo int va) {
+    private long computeNewPte(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? changed(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
     }
@@ -126,162 +286,12 @@ public class Mprotect extends KernelPath {
     /** The PTE with the VMA's protection, without write access unless {@code writable}. */
     public long changed(long pte, byte vma, boolean writable) {
         Prot prot = VmaFlags.prot(vma).min(writable ? Prot.RW : Prot.RO);
-        long changed = PteCodec.present(PteCodec.pfn(pte), prot, VmaFlags.mte(vma), PteCodec.isDirty(pte));
-        return PteCodec.isYoung(pte) ? changed : PteCodec.mkOld(changed);
-    }
-
-    /**
-     * Makes a migration entry read-only, whatever the VMA permits. {@code remove_migration_pte} applies the VMA's
-     * protection later.
-     */
-    private void changeMigration(int mm, @VpnNo int va) {
-        long pte = k.mms.pte(mm, va);
-        boolean shared = VmaFlags.shared(k.mms.vma(mm, va));
-        // Both new entries are read-only. The entry for a shared VMA is also not exclusive, since a shmem page never
-        // is.
-        k.mms.setPte(mm, va, shared ? PteCodec.migrationShared(pte) : PteCodec.migrationReadOnly(pte));
+        long youngPte = PteCodec.present(PteCodec.pfn(pte), prot, VmaFlags.mte(vma), PteCodec.isDirty(pte));
+        return PteCodec.isYoung(pte) ? youngPte : PteCodec.mkOld(youngPte);
     }
 
     /** The new PTE for a mapping of the zero page. That page's tags are always valid, so none need clearing first. */
     protected long changedZero(long pte, byte vma) {
         return PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma));
-    }
-
-    /**
-     * Whether the page's tags must be initialised before this PTE is installed. That is so if the PTE gives access to
-     * the tags, and the page has memory for tags but is not tagged yet.
-     */
-    public boolean needsTagInit(long newPte) {
-        @PfnNo int pfn = PteCodec.pfn(newPte);
-        return PteCodec.exposesTags(newPte) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
-    }
-
-    // ---- tag initialisation
-
-    /** Checks the preconditions for initialising the tags of the next page. */
-    @Nullable
-    Rejection canClearTags(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
-        if (rejection != null) {
-            return rejection;
-        }
-        long newPte = newPte(mm);
-        if (newPte == PteCodec.NONE) {
-            return Rejection.NOT_PRESENT;
-        }
-        if (k.mms.isPmdMapped(mm, k.calls.va(mm))) {
-            return Rejection.PMD_MAPPED;
-        }
-        boolean hasClearedTags = k.calls.clearing(mm);
-        if (hasClearedTags || !needsTagInit(newPte)) {
-            return Rejection.TAGS_VALID;
-        }
-        return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
-    }
-
-    /** Zeroes the tags of the next page. {@link #changePte} completes their initialisation. */
-    public long clearTags(int mm) {
-        Rejection rejection = canClearTags(mm);
-        if (rejection != null) {
-            return ResultCode.rejected(rejection);
-        }
-        // Takes PG_mte_lock and zeroes the tags.
-        k.arch.clearTags(PteCodec.pfn(newPte(mm)));
-        // Stay at the same PTE, and record that this step has run.
-        k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), /* clearing= */ true);
-        return ResultCode.OK;
-    }
-
-    // ---- PTE update
-
-    /** Checks the preconditions for changing the next PTE or PMD. */
-    public @Nullable Rejection canChangePte(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
-        if (rejection != null) {
-            return rejection;
-        }
-        if (k.calls.clearing(mm)) {
-            // clearTags has run, so this call holds the page's PG_mte_lock itself, and has nothing to wait for.
-            return null;
-        }
-        @VpnNo int va = k.calls.va(mm);
-        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
-        int pages = k.mms.pages(mm, va);
-        for (int i = 0; i < pages; i++) {
-            // The step must wait if the new PTE would give access to tags that another task is still initialising.
-            if (k.mapping.waitsForTags(newPte(mm, Ids.vpn(va + i)))) {
-                return Rejection.TAGS_LOCKED;
-            }
-        }
-        long newPte = newPte(mm);
-        // A PTE needs the step clearTags first. A PMD does not, because changeHugePmd initialises the tags itself.
-        boolean mustClearTagsFirst = pages == 1 && newPte != PteCodec.NONE && needsTagInit(newPte);
-        return mustClearTagsFirst ? Rejection.TAGS_NOT_CLEARED : null;
-    }
-
-    /** Gives the next PTE, PMD or migration entry the VMA's protection, and advances the call. */
-    public long changePte(int mm) {
-        Rejection rejection = canChangePte(mm);
-        if (rejection != null) {
-            return ResultCode.rejected(rejection);
-        }
-        @VpnNo int va = k.calls.va(mm);
-        if (k.mms.isPmdMapped(mm, va)) {
-            changeHugePmd(mm, va);
-            return ResultCode.OK;
-        }
-        long newPte = newPte(mm);
-        boolean mapsOrdinaryPage = newPte != PteCodec.NONE;
-        long oldPte = PteCodec.NONE;
-        if (mapsOrdinaryPage) {
-            // modify_prot_start_ptes clears the PTE and returns its last value. Hardware may have made the PTE young or
-            // dirty since it was read above, so copy those two bits.
-            oldPte = k.mms.tables().modifyProtStart(mm, va, /* count= */ 1);
-            newPte = PteCodec.withFlagsOf(newPte, oldPte);
-        }
-        if (k.calls.sawUntagged(mm)) {
-            // In an earlier step (class TagInit), this call has tested PG_mte_tagged and found it clear.
-            resumeTagInit(mm, va, oldPte, newPte);
-        } else if (mapsOrdinaryPage) {
-            commit(mm, va, oldPte, newPte);
-        } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
-            changeMigration(mm, va);
-        } else if (PteCodec.isZero(k.mms.pte(mm, va))) {
-            k.mms.setPte(mm, va, changedZero(k.mms.pte(mm, va), k.mms.vma(mm, va)));
-        }
-        proceed(mm, va + 1, k.calls.last(mm));
-        return ResultCode.OK;
-    }
-
-    /**
-     * Finishes a tag initialisation that has lost a race. This task saw the page untagged in the step {@link TagInit},
-     * and another task has tagged it since. So this task goes on as if the page were untagged: it calls the hook that
-     * zeroes the tags, and installs the PTE. Correct hooks notice the race when they take a lock.
-     */
-    private void resumeTagInit(int mm, @VpnNo int va, long oldPte, long newPte) {
-        @PfnNo int pfn = PteCodec.pfn(newPte);
-        // resume runs both actions, and makes the page look untagged to each until it takes a lock or writes.
-        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, oldPte, newPte));
-    }
-
-    /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */
-    private void changeHugePmd(int mm, @VpnNo int va) {
-        int pages = k.mms.pages(mm, va);
-        if (PteCodec.isPresent(k.mms.pte(mm, va))) {
-            k.pmd.change(mm, va, newPte(mm, va));
-        } else {
-            // The PMD is a migration entry.
-            k.mms.setPmd(mm, va, PteCodec.migrationReadOnly(k.mms.pte(mm, va)));
-        }
-        proceed(mm, va + pages, k.calls.last(mm));
-    }
-
-    /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
-    private void commit(int mm, @VpnNo int va, long oldPte, long newPte) {
-        // If the PTE is tagged but its page has no memory for tags yet, the entry is made inaccessible.
-        long entry = k.mapping.withStorageCheck(newPte);
-        // Call the set_pte_at hook.
-        k.mapping.syncTags(mm, va, entry);
-        k.mms.tables().modifyProtCommit(mm, va, oldPte, entry, /* count= */ 1);
     }
 }

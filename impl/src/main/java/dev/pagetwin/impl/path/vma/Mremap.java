@@ -14,22 +14,17 @@ import dev.pagetwin.spec.id.ZapReason;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code mremap} and {@code move_page_tables}: resizes a VMA in place, or moves it. Throughout, {@code len} is the old
- * length and {@code size} the new one, in pages. If the VMA shrinks, the pages beyond {@code size} are its
- * <em>truncated tail</em>.
+ * {@code mremap} and {@code move_page_tables}: resizes a VMA in place, or moves it. Lengths are in pages. If the VMA
+ * shrinks, the pages beyond its new length are its <em>truncated tail</em>.
  *
- * <p>A move from the address {@code va} to the address {@code to} takes several steps. Between them, {@code k.calls}
- * holds the arguments, and also {@code next}, the address of the next PTE to move. {@code next} is {@link Ids#NO_VPN}
- * during steps 1 and 2.
+ * <p>A move takes several steps. For example, the 4 pages from address 0 move to address 8, and shrink to 3 pages:
  *
  * <ol>
- *   <li>{@link #mremap} removes the VMAs of the destination and of the truncated tail.
+ *   <li>{@link #mremap} removes the VMAs of the destination (8 to 10) and of the truncated tail (3).
  *   <li>Each {@link #clear} zaps one PTE in those two ranges. When none is left, the new VMA is created.
- *   <li>Each {@link #movePte} moves one PTE or swap entry. When none is left, the old VMA is removed.
+ *   <li>Each {@link #movePte} moves one PTE or swap entry of the pages 0 to 2. When none is left, the old VMA is
+ *       removed.
  * </ol>
- *
- * <p>For example, {@code va} 0, {@code len} 4, {@code size} 3 and {@code to} 8 move the pages 0 to 2 to the addresses 8
- * to 10. Page 3 is the truncated tail. It is unmapped first, and so is whatever was mapped at 8 to 10.
  *
  * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
  *
@@ -60,121 +55,128 @@ public class Mremap extends KernelPath {
     }
 
     /**
-     * Starts an mremap of {@code len} pages.
+     * Begins an mremap of the {@code oldLen} pages from {@code va}.
      *
-     * @param size the new length in pages
      * @param to the destination, or {@link Ids#NO_VPN} to resize in place
      */
-    public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        Rejection rejection = mremapGuard(mm, va, len, size, to);
+    public long mremap(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
+        Rejection rejection = mremapGuard(mm, va, oldLen, newLen, to);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         if (to != Ids.NO_VPN) {
-            // Move the VMA. First remove the VMAs of the destination, and of the truncated tail if there is one.
-            splitHuge(mm, va, len, size, to);
-            removeVmas(mm, to, size);
-            removeVmas(mm, va + size, len - size);
-            // Record the call. It moves no PTE until the destination is empty.
-            k.calls.move(mm, va, len, to, size, /* next= */ Ids.NO_VPN, /* back= */ false);
-            startIfClear(mm);
-        } else if (size < len) {
+            beginMove(mm, va, oldLen, newLen, to);
+        } else if (newLen < oldLen) {
             // Shrink in place: begin a munmap of the truncated tail.
-            k.zap.begin(mm, Ids.vpn(va + size), Ids.vpn(va + len - 1), ZapReason.MUNMAP);
+            k.zap.begin(mm, Ids.vpn(va + newLen), Ids.vpn(va + oldLen - 1), ZapReason.MUNMAP);
         } else {
-            // Grow in place: extend the VMA by size - len pages.
-            addVmas(mm, va + len, size - len, /* template= */ va, /* distance= */ len);
+            // Grow in place.
+            int addedPages = newLen - oldLen;
+            addVma(mm, va + oldLen, addedPages, /* template= */ va, /* offsetFromTemplate= */ oldLen);
         }
         return ResultCode.OK;
     }
 
     /** Checks the preconditions of {@link #mremap}. */
-    private @Nullable Rejection mremapGuard(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+    private @Nullable Rejection mremapGuard(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, oldLen);
         if (rejection != null) {
             return rejection;
         }
         boolean inPlace = to == Ids.NO_VPN;
-        if (!k.guards.inRange(inPlace ? va : to, size)) {
+        if (!k.guards.inRange(inPlace ? va : to, newLen)) {
             return Rejection.OUT_OF_RANGE;
         }
-        boolean rangesOverlap = !inPlace && to < va + len && va < to + size;
+        boolean rangesOverlap = !inPlace && to < va + oldLen && va < to + newLen;
         if (rangesOverlap) {
             return Rejection.OVERLAPS;
         }
-        if (inPlace && size <= len) {
+        if (inPlace && newLen <= oldLen) {
             // Shrinking in place is a munmap, which may span several VMAs.
             return null;
         }
         int fileOffset = k.mms.offset(mm, va);
         // A shared VMA maps the shmem file, and must not grow beyond its end. A private VMA has the offset -1.
-        if (fileOffset >= 0 && !k.guards.inFile(fileOffset, size)) {
+        if (fileOffset >= 0 && !k.guards.inFile(fileOffset, newLen)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // The pages that are kept must all belong to one VMA.
-        int keptPages = Math.min(len, size);
-        // The loop compares each page with the first, and skips the leading pages that are known to match. In a private
-        // VMA, those are all pages of the first run of equal flags. In a shared VMA the file offsets must match too, so
-        // only the first page is known.
-        int knownToMatch = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, keptPages) : 1;
-        for (int i = va + knownToMatch; i < va + keptPages; i++) {
-            if (!inSameVma(mm, va, Ids.vpn(i))) {
-                return Rejection.SPANS_VMAS;
-            }
+        int keptPages = Math.min(oldLen, newLen);
+        if (!isInOneVma(mm, va, keptPages)) {
+            return Rejection.SPANS_VMAS;
         }
         // Growing in place needs unmapped pages after the range.
-        for (int i = va + len; inPlace && i < va + size; i++) {
-            if (VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(i)))) {
-                return Rejection.ALREADY_MAPPED;
-            }
-        }
-        return null;
+        return inPlace && isAnyMapped(mm, va + oldLen, newLen - oldLen) ? Rejection.ALREADY_MAPPED : null;
     }
 
     /**
-     * Whether {@code page} is in the same VMA as the earlier page {@code va}. Their VMA flags must be equal. In a
-     * shared VMA, their file offsets must also be as far apart as their addresses.
+     * Whether the {@code count} pages from {@code first} belong to one VMA. Their flags must be equal. If they map the
+     * shmem file, their file offsets must also be consecutive.
      */
-    private boolean inSameVma(int mm, @VpnNo int va, @VpnNo int page) {
-        int fileOffset = k.mms.offset(mm, va);
-        if (k.mms.vma(mm, page) != k.mms.vma(mm, va)) {
+    private boolean isInOneVma(int mm, @VpnNo int first, int count) {
+        int pagesWithEqualFlags = k.mms.vmaRunLength(mm, first, count);
+        if (pagesWithEqualFlags < count) {
             return false;
         }
-        boolean isPrivate = fileOffset < 0;
-        return isPrivate || k.mms.offset(mm, page) == fileOffset + (page - va);
+        int firstOffset = k.mms.offset(mm, first);
+        boolean isPrivate = firstOffset < 0;
+        if (isPrivate) {
+            return true;
+        }
+        for (int i = 1; i < count; i++) {
+            if (k.mms.offset(mm, Ids.vpn(first + i)) != firstOffset + i) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether any of the {@code count} pages from {@code first} has a VMA. */
+    private boolean isAnyMapped(int mm, int first, int count) {
+        for (int i = 0; i < count; i++) {
+            if (VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(first + i)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Removes the VMAs of the destination and of the truncated tail, and leaves their PTEs for {@link #clear}. */
+    private void beginMove(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
+        splitHuge(mm, va, oldLen, newLen, to);
+        k.mms.removeVmas(mm, to, newLen);
+        if (newLen < oldLen) {
+            k.mms.removeVmas(mm, va + newLen, oldLen - newLen);
+        }
+        // Record the call. There is no next PTE to move until both ranges are empty.
+        k.calls.move(mm, va, oldLen, to, newLen, /* next= */ Ids.NO_VPN, /* back= */ false);
+        startIfClear(mm);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
-    protected void splitHuge(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        @VpnNo int lastKept = Ids.vpn(va + Math.min(len, size) - 1);
+    protected void splitHuge(int mm, @VpnNo int va, int oldLen, int newLen, @VpnNo int to) {
+        @VpnNo int lastKept = Ids.vpn(va + Math.min(oldLen, newLen) - 1);
         // Split at the ends of the destination, of the old range, and of the part of the old range that is kept.
-        k.pmd.splitAcross(mm, to, Ids.vpn(to + size - 1));
-        k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
+        k.pmd.splitAcross(mm, to, Ids.vpn(to + newLen - 1));
+        k.pmd.splitAcross(mm, va, Ids.vpn(va + oldLen - 1));
         k.pmd.splitAcross(mm, va, lastKept);
         int pmdPages = 1 << k.geometry.order();
         // A PMD mapping can move whole only by a multiple of its size.
         boolean misaligned = ((to - va) & (pmdPages - 1)) != 0;
-        for (int at = va; at <= lastKept && misaligned; at++) {
-            if (k.mms.isPmdMapped(mm, at)) {
-                k.pmd.splitPmd(mm, Ids.vpn(at));
+        if (misaligned) {
+            for (int at = va; at <= lastKept; at++) {
+                if (k.mms.isPmdMapped(mm, at)) {
+                    k.pmd.splitPmd(mm, Ids.vpn(at));
+                }
             }
         }
-    }
-
-    /**
-     * Removes the VMAs of {@code count} pages, and leaves their PTEs. Does nothing if {@code count} is not positive.
-     */
-    private void removeVmas(int mm, int first, int count) {
-        k.mms.removeVmas(mm, first, count);
     }
 
     /**
      * Adds a VMA for the {@code count} pages from {@code first}, with the same flags as the page {@code template}.
      *
-     * @param distance for a shared VMA, the file offset of {@code first} minus that of {@code template}. It is 0 when a
-     *     VMA moves, and the old length when a VMA grows
+     * @param offsetFromTemplate for a shared VMA, the file offset of {@code first} minus that of {@code template}
      */
-    private void addVmas(int mm, int first, int count, @VpnNo int template, int distance) {
+    private void addVma(int mm, int first, int count, @VpnNo int template, int offsetFromTemplate) {
         int fileOffset = k.mms.offset(mm, template);
         byte flags = k.mms.vma(mm, template);
         if (count > 0) {
@@ -182,22 +184,21 @@ public class Mremap extends KernelPath {
         }
         boolean isShared = fileOffset >= 0;
         if (isShared) {
-            int firstOffset = fileOffset + distance;
+            int firstOffset = fileOffset + offsetFromTemplate;
             for (int i = 0; i < count; i++) {
                 k.mms.setOffset(mm, Ids.vpn(first + i), firstOffset + i);
             }
         }
     }
 
-    // ---- unmap the destination
+    // ---- clear the destination and the truncated tail
 
     /** {@code zap_pte_range}: zaps one PTE of the destination or the truncated tail. */
     public long clear(int mm) {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
-        // Once the call has a next PTE to move, the clearing is over.
-        if (!k.calls.is(mm, CallKind.MOVING) || k.calls.next(mm) != Ids.NO_VPN) {
+        if (!k.calls.is(mm, CallKind.MOVING) || hasBegunMovingPtes(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
         @VpnNo int va = firstPopulatedToClear(mm);
@@ -208,27 +209,36 @@ public class Mremap extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Whether the mremap in progress is past its {@link #clear} steps, and so has a next PTE to move. */
+    private boolean hasBegunMovingPtes(int mm) {
+        return k.calls.next(mm) != Ids.NO_VPN;
+    }
+
     /** The lowest populated PTE of the destination and the truncated tail, or {@link Ids#NO_VPN}. */
     protected @VpnNo int firstPopulatedToClear(int mm) {
         int from = k.calls.va(mm);
         int to = k.calls.to(mm);
-        int size = k.calls.size(mm);
-        @VpnNo int inDestination = k.mms.firstPopulated(mm, to, to + size - 1);
-        @VpnNo int inTail = k.mms.firstPopulated(mm, from + size, from + k.calls.len(mm) - 1);
-        boolean tailFirst = inDestination == Ids.NO_VPN || (inTail != Ids.NO_VPN && inTail < inDestination);
-        return tailFirst ? inTail : inDestination;
+        int oldLen = k.calls.len(mm);
+        int newLen = k.calls.size(mm);
+        @VpnNo int inDestination = k.mms.firstPopulated(mm, to, to + newLen - 1);
+        @VpnNo int inTail = k.mms.firstPopulated(mm, from + newLen, from + oldLen - 1);
+        if (inDestination == Ids.NO_VPN) {
+            return inTail;
+        }
+        return inTail != Ids.NO_VPN && inTail < inDestination ? inTail : inDestination;
     }
 
     /** If no PTE is left to zap, creates the destination's VMA and starts to move PTEs. Otherwise does nothing. */
     public void startIfClear(int mm) {
         if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
-            addVmas(mm, k.calls.to(mm), k.calls.size(mm), /* template= */ from, /* distance= */ 0);
+            int newLen = k.calls.size(mm);
+            addVma(mm, k.calls.to(mm), newLen, /* template= */ from, /* offsetFromTemplate= */ 0);
             proceed(mm, from);
         }
     }
 
-    // ---- the PTEs move
+    // ---- move the PTEs
 
     /**
      * {@code move_ptes}: moves the next PTE or PMD. If reclaim has cleared that PTE since the last step, skips it.
@@ -239,7 +249,7 @@ public class Mremap extends KernelPath {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
-        if (!k.calls.is(mm, CallKind.MOVING) || k.calls.next(mm) == Ids.NO_VPN) {
+        if (!k.calls.is(mm, CallKind.MOVING) || !hasBegunMovingPtes(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
         // A rollback moves the PTEs to page tables that exist already, so it allocates none.
@@ -266,9 +276,8 @@ public class Mremap extends KernelPath {
 
     /** Moves one PTE or swap entry, and tells the arch hooks. */
     protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
-        // arm64 sets PTE_CONT on a group of PTEs that share a TLB entry. Linux's generic code does not know this bit,
-        // and may copy it to the new address, where it is wrong. Copy it here too, to test that arm64's code removes
-        // it.
+        // arm64 sets PTE_CONT on a group of PTEs that share a TLB entry. Linux's generic code may copy this bit to the
+        // new address, where it is wrong. Copy it here too, to test that arm64's code removes it.
         boolean cont = PteCodec.isCont(k.mms.pte(mm, from));
         long cleared = k.mms.clearPte(mm, from);
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
@@ -294,15 +303,15 @@ public class Mremap extends KernelPath {
      */
     public void proceed(int mm, int at) {
         @VpnNo int from = k.calls.va(mm);
-        int len = k.calls.len(mm);
-        int size = k.calls.size(mm);
-        @VpnNo int lastToMove = Ids.vpn(from + Math.min(len, size) - 1);
+        int oldLen = k.calls.len(mm);
+        int newLen = k.calls.size(mm);
+        @VpnNo int lastToMove = Ids.vpn(from + Math.min(oldLen, newLen) - 1);
         @VpnNo int next = nextToMove(mm, at, lastToMove);
         if (next == Ids.NO_VPN) {
-            removeVmas(mm, from, len);
+            k.mms.removeVmas(mm, from, oldLen);
             k.calls.end(mm);
         } else {
-            k.calls.move(mm, from, len, k.calls.to(mm), size, next, k.calls.rollingBack(mm));
+            k.calls.move(mm, from, oldLen, k.calls.to(mm), newLen, next, k.calls.rollingBack(mm));
         }
     }
 

@@ -28,6 +28,18 @@ public class Zap extends KernelPath implements Zapper {
     }
 
     @Override
+    public void begin(int mm, @VpnNo int first, @VpnNo int last, ZapReason reason) {
+        // Split any PMD mapping that lies only partly in the range.
+        k.pmd.splitAcross(mm, first, last);
+        // MADV_DONTNEED leaves the range mapped, whereas munmap and exit do not.
+        if (reason != ZapReason.DONTNEED) {
+            k.mms.removeVmas(mm, first, last - first + 1);
+        }
+        k.calls.zap(mm, first, last, reason);
+        finishIfDone(mm);
+    }
+
+    @Override
     public long zap(int mm) {
         // The rejection is null if this address space has a zap in progress.
         Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
@@ -53,19 +65,9 @@ public class Zap extends KernelPath implements Zapper {
     }
 
     @Override
-    public void begin(int mm, @VpnNo int first, @VpnNo int last, ZapReason reason) {
-        // Split any PMD mapping that lies only partly in the range.
-        k.pmd.splitAcross(mm, first, last);
-        if (reason != ZapReason.DONTNEED) {
-            k.mms.removeVmas(mm, first, last - first + 1);
-        }
-        k.calls.zap(mm, first, last, reason);
-        finishIfDone(mm);
-    }
-
-    @Override
     public void finishIfDone(int mm) {
-        if (k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm)) != Ids.NO_VPN) {
+        boolean hasPtesLeft = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm)) != Ids.NO_VPN;
+        if (hasPtesLeft) {
             return;
         }
         if (k.calls.reason(mm) == ZapReason.EXIT) {

@@ -101,7 +101,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (reachable.containsAll(buffers)) {
             return false;
         }
-        boolean mayNeedBuffers = kernel.tagAccess().mayNeedSavedTags();
+        boolean mayNeedBuffers = kernel.tagAccess().buffers().mayNeedSavedTags();
         boolean mayBeHidden = mayNeedBuffers && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
         return !mayBeHidden;
     }

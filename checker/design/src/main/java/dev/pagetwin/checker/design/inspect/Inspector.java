@@ -124,7 +124,7 @@ public final class Inspector {
         InspectedDesign inspected =
                 new InspectedDesign(analysis, fieldsWithLeftovers, failuresOutsideSteps, kernel, design, services);
         kernel.setDesignState(inspected);
-        kernel.tagAccess().findLostBuffersBy(inspected::hasLostAnyBuffer);
+        kernel.tagAccess().buffers().findLostBuffersBy(inspected::hasLostAnyBuffer);
         // The kernel simulates a race by showing a hook of the design stale page flags. It must stop doing so once the
         // hook takes a lock. To notice a lock of the design's own, it watches this hash of the design's fields and
         // locks for a change.

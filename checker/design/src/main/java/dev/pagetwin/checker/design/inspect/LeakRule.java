@@ -52,7 +52,7 @@ record LeakRule(
         // pair of a process and a device.
         int processDevicePairs = kernel.geometry().mms() * kernel.geometry().devices();
         // Some designs keep an object for each page in memory. Their limits apply only while no page is resident.
-        boolean isAnyPageResident = kernel.tagAccess().anyResident();
+        boolean isAnyPageResident = kernel.tagAccess().buffers().anyResident();
         for (Field field : fieldsWithLimits) {
             Map<Place, Integer> objectCounts = ObjectGraph.count(design, field);
             List<Place> exceeded = new ArrayList<>();
@@ -71,7 +71,7 @@ record LeakRule(
 
     /** Whether a swap slot is in use, or a folio is isolated for reclaim or migration. */
     private static boolean mayNeedSavedTags(Kernel kernel) {
-        return kernel.tagAccess().mayNeedSavedTags();
+        return kernel.tagAccess().buffers().mayNeedSavedTags();
     }
 
     /**
@@ -80,7 +80,7 @@ record LeakRule(
      * paths, such as those for large folios. It is unknown whether such an object is leaked or will be reused.
      */
     List<Field> fieldsWithUnexplainedObjects(Object design, Kernel kernel) {
-        if (mayNeedSavedTags(kernel) || kernel.tagAccess().anyResident()) {
+        if (mayNeedSavedTags(kernel) || kernel.tagAccess().buffers().anyResident()) {
             return List.of();
         }
         return containerFields.stream()

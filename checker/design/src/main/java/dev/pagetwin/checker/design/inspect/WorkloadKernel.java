@@ -86,7 +86,7 @@ final class WorkloadKernel {
      * Whether the design has ever asked the kernel for a tag buffer, which is memory for the saved tags of one page.
      */
     boolean hasAllocatedTagBuffer() {
-        return kernel.tagAccess().hasAllocated();
+        return kernel.tagAccess().buffers().hasAllocated();
     }
 
     /** Gives the design's code a new budget of work. Code that exceeds the budget counts as hung. */
@@ -253,7 +253,7 @@ final class WorkloadKernel {
             kernel.swapoff.finish(SWAP_DEVICE);
             kernel.swapon.swapon(SWAP_DEVICE);
         }
-        if (kernel.tagAccess().mayNeedSavedTags()) {
+        if (kernel.tagAccess().buffers().mayNeedSavedTags()) {
             throw new IllegalStateException("a slot is still in use");
         }
     }

@@ -167,7 +167,7 @@ final class StorageBugs {
             tagStorageBug("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
-                        protected byte changed(byte vma, Prot prot, boolean mte) {
+                        protected byte newVmaFlags(byte vma, Prot prot, boolean mte) {
                             // The correct code keeps VM_MTE once it is set.
                             return VmaFlags.changed(vma, prot, mte);
                         }

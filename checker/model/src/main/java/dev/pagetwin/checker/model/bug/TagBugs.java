@@ -146,7 +146,7 @@ final class TagBugs {
             mteBug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested")
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
-                        protected byte changed(byte vma, Prot prot, boolean mte) {
+                        protected byte newVmaFlags(byte vma, Prot prot, boolean mte) {
                             // The correct method keeps VM_MTE from the old flags, "vma".
                             return VmaFlags.of(prot, mte);
                         }

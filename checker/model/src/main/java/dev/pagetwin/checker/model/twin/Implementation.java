@@ -282,7 +282,7 @@ public final class Implementation {
 
     /** The number of allocations that the last step has tried. Only meaningful if that step saves tags. */
     public int allocationsOfLastStep() {
-        return kernel.tagAccess().allocations();
+        return kernel.tagAccess().buffers().allocations();
     }
 
     /**

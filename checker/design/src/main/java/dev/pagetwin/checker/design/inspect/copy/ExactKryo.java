@@ -246,7 +246,7 @@ final class ExactKryo extends Kryo {
      * come from that allocator too, so that the design can free it.
      */
     private void writeBytes(Output out, byte[] bytes) {
-        out.writeBoolean(tagAllocator.isAllocated(bytes));
+        out.writeBoolean(tagAllocator.buffers().isAllocated(bytes));
         out.writeVarInt(bytes.length, /* optimizePositive= */ true);
         out.writeBytes(bytes);
     }
