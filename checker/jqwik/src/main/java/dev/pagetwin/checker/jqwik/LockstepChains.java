@@ -230,7 +230,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
         copy.isRestricted = true;
-        // A step may be wrapped in a Raced, which adds an access by another CPU. Raced.without removes the wrapper, so
+        // A step may be wrapped in a Raced, which adds an access by another CPU. Raced.withoutRace unwraps it, so
         // that the user's condition need not know about races.
         copy.allowed = allowed.and(op -> condition.test(Raced.withoutRace(op)));
         return copy;
