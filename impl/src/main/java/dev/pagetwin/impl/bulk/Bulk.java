@@ -252,7 +252,7 @@ public final class Bulk {
         if (useFastPaths && isClearingForMove(mm)) {
             zapDestinationAndTail(mm, va, len, size, to);
             // If both ranges are now empty, the call goes on to move PTEs.
-            steps.mremap.startIfClear(mm);
+            steps.mremap.beginMovingIfCleared(mm);
         }
         while (result == ResultCode.OK && isClearingForMove(mm)) {
             result = steps.mremap.clear(mm);

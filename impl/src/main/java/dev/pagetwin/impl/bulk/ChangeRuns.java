@@ -62,7 +62,7 @@ final class ChangeRuns extends PteRuns {
             if (PteCodec.withoutPfn(ptes[at + i]) != oldAttributes) {
                 oldAttributes = PteCodec.withoutPfn(ptes[at + i]);
                 // Assume that the page may become writable. The fast loop checks that for each page, where necessary.
-                newAttributes = path.changed(oldAttributes, vma, /* writable= */ true);
+                newAttributes = path.withVmaProtection(oldAttributes, vma, /* writable= */ true);
             }
             // If the new PTE gives access to tags, the page's tags must have been initialised.
             boolean needsTaggedPage = PteCodec.exposesTags(newAttributes);
@@ -79,7 +79,7 @@ final class ChangeRuns extends PteRuns {
             // If the next PTE has other attributes, the next round deals with it. If it has the same attributes, then
             // no fast loop ran, or the fast loop refused its page. Such a PTE is handled alone.
             if (i < count && PteCodec.withoutPfn(ptes[at + i]) == oldAttributes) {
-                long newPte = path.changed(ptes[at + i], vma);
+                long newPte = path.withVmaProtection(ptes[at + i], vma);
                 boolean written = protectOne(mm, Ids.vpn(va + i), at + i, newPte);
                 if (!written) {
                     break;

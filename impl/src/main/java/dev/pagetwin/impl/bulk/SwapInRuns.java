@@ -101,7 +101,7 @@ final class SwapInRuns extends PteRuns {
             }
         }
         // The loop has written the raw arrays. Bring the counters and the range of mapped PFNs up to date.
-        swap.countFreed(PteCodec.swapType(firstEntry), done, toSlotCache);
+        swap.accountForFreed(PteCodec.swapType(firstEntry), done, toSlotCache);
         // The cursor lies past the end of memory if no free frame was left.
         int framesExamined = Math.min(frameCursor + 1, frameWords.length) - firstFrame;
         tables.widenPfnBounds(mm, firstFrame, framesExamined);
@@ -147,7 +147,7 @@ final class SwapInRuns extends PteRuns {
                 return i;
             }
             @SlotNo int slot = swap.slot(pte);
-            if (!swap.isSole(slot)) {
+            if (!swap.hasOnlyOneSwapEntry(slot)) {
                 // The slot is shared or in the swap cache.
                 return i;
             }
@@ -176,7 +176,7 @@ final class SwapInRuns extends PteRuns {
      */
     private boolean swapInOne(int mm, @VpnNo int va, int at, long pte, boolean needsTagInit, boolean toSlotCache) {
         @SlotNo int slot = swap.slot(ptes[at]);
-        if (!swap.isSole(slot)) {
+        if (!swap.hasOnlyOneSwapEntry(slot)) {
             return false;
         }
         boolean exclusive = PteCodec.swapExclusive(ptes[at]);

@@ -82,7 +82,7 @@ final class SwapOutRuns extends PteRuns {
         // The fast loop stops at a tagged page. That page is swapped out alone, and then the fast loop goes on.
         while (i < count) {
             int swappedOut = swapOutUntagged(ptes, at + i, count - i, frameWords, swap, Ids.slot(slot + i));
-            swap.countAllocated(device, swappedOut);
+            swap.accountForAllocated(device, swappedOut);
             // countBatched() updates a statistic, and returns its second argument.
             i += countBatched(FastLoop.SWAP_OUT, swappedOut);
             boolean swappedOutAnother = i < count && swapOutOne(at + i, Ids.slot(slot + i));

@@ -271,24 +271,24 @@ public final class SwapMap {
     /**
      * Whether a single swap entry is the slot's only user: the swap count is 1, and {@code SWAP_HAS_CACHE} is clear.
      */
-    public boolean isSole(@SlotNo int slot) {
+    public boolean hasOnlyOneSwapEntry(@SlotNo int slot) {
         return map[slot] == 1;
     }
 
-    /** Gives a free slot data and swap count 1. The caller must account for it with {@link #countAllocated}. */
+    /** Gives a free slot data and swap count 1. The caller must account for it with {@link #accountForAllocated}. */
     public void allocateUncounted(@SlotNo int slot, int value) {
         map[slot] = 1;
         data[slot] = (byte) value;
     }
 
     /** Accounts for {@code count} calls of {@link #allocateUncounted} on a swap device. */
-    public void countAllocated(int device, int count) {
+    public void accountForAllocated(int device, int count) {
         usedCounts[device] += count;
     }
 
     /**
-     * Frees a slot for which {@link #isSole} is true. If {@code toSlotCache}, the slot goes to the swap slot cache
-     * instead of becoming free. The caller must account for it with {@link #countFreed}.
+     * Frees a slot for which {@link #hasOnlyOneSwapEntry} is true. If {@code toSlotCache}, the slot goes to the swap slot cache
+     * instead of becoming free. The caller must account for it with {@link #accountForFreed}.
      */
     public void freeUncounted(@SlotNo int slot, boolean toSlotCache) {
         map[slot] = (byte) (toSlotCache ? HAS_CACHE : 0);
@@ -299,7 +299,7 @@ public final class SwapMap {
     }
 
     /** Accounts for {@code count} calls of {@link #freeUncounted} on a swap device. */
-    public void countFreed(int device, int count, boolean toSlotCache) {
+    public void accountForFreed(int device, int count, boolean toSlotCache) {
         if (toSlotCache) {
             // A slot in the swap slot cache is not free yet, so it still counts as used.
             slotCacheCounts[device] += count;

@@ -278,7 +278,7 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
-        long newFirstPte = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
+        long newFirstPte = length == 0 ? PteCodec.NONE : mprotect.withVmaProtection(k.mms.pte(mm, va), vma);
         // Count the leading PTEs that can be changed without first initialising the tags of their page.
         int readyPtes = 0;
         while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(newFirstPte, readyPtes))) {
@@ -321,7 +321,7 @@ public class Batch extends KernelPath {
      * them yet, the PTE is made inaccessible, so that the first access faults.
      */
     private long withNewProtection(long oldPte, byte vma) {
-        return k.mapping.withStorageCheck(mprotect.changed(oldPte, vma));
+        return k.mapping.withStorageCheck(mprotect.withVmaProtection(oldPte, vma));
     }
 
     // ---- free and discard

@@ -69,7 +69,7 @@ public class LargeSwapIn extends KernelPath {
      */
     public long read(int mm, @PfnNo int pfn, int order, boolean bypass) {
         // There must be a swap fault in progress that has not found a page in the swap cache.
-        Rejection rejection = swapIn.needsPage(mm);
+        Rejection rejection = swapIn.requireFaultWithoutPage(mm);
         if (rejection == null) {
             rejection = rangeGuard(mm, order);
         }
@@ -77,7 +77,7 @@ public class LargeSwapIn extends KernelPath {
             rejection = slotsGuard(mm, order, bypass);
         }
         if (rejection == null) {
-            rejection = k.guards.canAllocate(pfn, order, swapIn.tagged(mm));
+            rejection = k.guards.canAllocate(pfn, order, swapIn.isFaultInMteVma(mm));
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -86,7 +86,7 @@ public class LargeSwapIn extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         int indexInFolio = indexInFolio(slot, order);
         @SlotNo int firstSlot = Ids.slot(slot - indexInFolio);
-        k.pages.alloc(pfn, order, /* zero= */ false, swapIn.tagged(mm));
+        k.pages.alloc(pfn, order, /* zero= */ false, swapIn.isFaultInMteVma(mm));
         if (bypass) {
             claim(firstSlot, pages);
         } else {
@@ -279,7 +279,7 @@ public class LargeSwapIn extends KernelPath {
      */
     private void mapFolio(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int head, boolean bypass, boolean writable) {
         int pages = k.frames.pages(head);
-        boolean exclusive = swapIn.exclusive(k.mms.pte(mm, va), bypass);
+        boolean exclusive = swapIn.isExclusive(k.mms.pte(mm, va), bypass);
         restore(slot, head);
         for (int i = 0; i < pages; i++) {
             @PfnNo int pfn = Ids.pfn(head + i);

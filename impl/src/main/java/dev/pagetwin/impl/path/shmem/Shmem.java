@@ -197,7 +197,7 @@ public class Shmem extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         int off = k.mms.offset(mm, k.calls.va(mm));
         k.calls.end(mm);
-        boolean isStillSwapped = unchanged(off, slot, pfn);
+        boolean isStillSwapped = isStillSwapped(off, slot, pfn);
         if (isStillSwapped) {
             moveToPageCache(off, slot, pfn);
         }
@@ -237,7 +237,7 @@ public class Shmem extends KernelPath {
      * Whether the file still has the swap entry ({@code shmem_confirm_swap}), and the page is still in the swap cache
      * for its slot.
      */
-    protected boolean unchanged(int off, @SlotNo int slot, @PfnNo int pfn) {
+    protected boolean isStillSwapped(int off, @SlotNo int slot, @PfnNo int pfn) {
         return k.cache.slot(off) == slot && k.frames.slot(pfn) == slot;
     }
 
@@ -289,7 +289,7 @@ public class Shmem extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (!unchanged(off, slot, pfn)) {
+        if (!isStillSwapped(off, slot, pfn)) {
             return ResultCode.failed(Errno.EAGAIN);
         }
         unuseEntry(off, slot, pfn);

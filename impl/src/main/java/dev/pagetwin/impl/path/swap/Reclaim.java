@@ -378,12 +378,12 @@ public class Reclaim extends KernelPath {
         if (!k.frames.writeback(pfn)) {
             return ResultCode.rejected(Rejection.NOT_UNDER_WRITEBACK);
         }
-        written(pfn);
+        clearWritebackFlag(pfn);
         return ResultCode.OK;
     }
 
     /** Clears {@code PG_writeback}. */
-    protected void written(@PfnNo int pfn) {
+    protected void clearWritebackFlag(@PfnNo int pfn) {
         k.frames.setWriteback(pfn, false);
     }
 

@@ -106,7 +106,7 @@ public class SwapIn extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         @SlotNo int slot = k.calls.slot(mm);
-        k.pages.alloc(pfn, /* zero= */ false, tagged(mm));
+        k.pages.alloc(pfn, /* zero= */ false, isFaultInMteVma(mm));
         if (bypass) {
             // swapcache_prepare: prevents concurrent reading and freeing of the slot.
             k.swap.setHasCache(slot);
@@ -130,7 +130,7 @@ public class SwapIn extends KernelPath {
      * private VMA.
      */
     private @Nullable Rejection readGuard(int mm, @PfnNo int pfn, boolean bypass) {
-        Rejection rejection = needsPage(mm);
+        Rejection rejection = requireFaultWithoutPage(mm);
         if (rejection != null) {
             return rejection;
         }
@@ -142,11 +142,11 @@ public class SwapIn extends KernelPath {
         if (bypass && (!bypassesSwapCache(slot) || isFaultInSharedVma(mm))) {
             return Rejection.NO_BYPASS;
         }
-        return k.guards.canAllocate(pfn, tagged(mm));
+        return k.guards.canAllocate(pfn, isFaultInMteVma(mm));
     }
 
     /** Requires a swap-in fault in progress that has no page yet. */
-    public @Nullable Rejection needsPage(int mm) {
+    public @Nullable Rejection requireFaultWithoutPage(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
             return rejection;
@@ -199,7 +199,7 @@ public class SwapIn extends KernelPath {
             abandonPage(pfn, slot, bypass);
             return ResultCode.failed(Errno.EAGAIN);
         }
-        boolean isExclusive = exclusive(k.mms.pte(mm, va), bypass);
+        boolean isExclusive = isExclusive(k.mms.pte(mm, va), bypass);
         // Set PageAnonExclusive again if the page is exclusive.
         k.mapping.prepareRemap(pfn, isExclusive);
         mapPage(mm, va, slot, pfn, bypass, allowWrite);
@@ -272,7 +272,7 @@ public class SwapIn extends KernelPath {
      * Whether the page is exclusive, which means that no other process shares it. Either the swap entry says so, or the
      * read has bypassed the swap cache, which it does only for a slot with a single swap entry.
      */
-    public boolean exclusive(long entry, boolean bypass) {
+    public boolean isExclusive(long entry, boolean bypass) {
         return bypass || PteCodec.swapExclusive(entry);
     }
 
@@ -311,7 +311,7 @@ public class SwapIn extends KernelPath {
 
     /** Ends a fault whose slot another thread has read or freed since the lookup. The process may then fault again. */
     public long retry(int mm) {
-        Rejection rejection = needsPage(mm);
+        Rejection rejection = requireFaultWithoutPage(mm);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -336,7 +336,7 @@ public class SwapIn extends KernelPath {
     }
 
     /** Whether the fault in progress is in a VMA with {@code VM_MTE}. */
-    public boolean tagged(int mm) {
+    public boolean isFaultInMteVma(int mm) {
         return VmaFlags.mte(k.mms.vma(mm, k.calls.va(mm)));
     }
 }

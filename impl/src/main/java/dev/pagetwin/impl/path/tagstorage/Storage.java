@@ -123,7 +123,7 @@ public class Storage extends KernelPath {
         if (!k.storage.folioTaggable(pfn)) {
             return Rejection.NOT_TAGGABLE;
         }
-        if (claimedByAnother()) {
+        if (isMutexHeld()) {
             return Rejection.STORAGE_LOCKED;
         }
         return mustWaitForFolioLock(pfn) ? Rejection.FOLIO_LOCKED : null;
@@ -138,7 +138,7 @@ public class Storage extends KernelPath {
     }
 
     /** Whether another fault is reserving tag storage, and so holds the tag storage mutex. */
-    protected boolean claimedByAnother() {
+    protected boolean isMutexHeld() {
         return k.calls.anyReserving();
     }
 
@@ -280,7 +280,7 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         // Build the PTE with the VMA's protection, as mprotect does.
-        long newPte = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
+        long newPte = mprotect.withVmaProtection(k.mms.pte(mm, va), k.mms.vma(mm, va));
         if (!hasTagStorage(PteCodec.pfn(newPte))) {
             return ResultCode.rejected(Rejection.NO_STORAGE);
         }

@@ -219,7 +219,7 @@ public class Mprotect extends KernelPath {
         } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
             changeMigration(mm, va);
         } else if (PteCodec.isZero(k.mms.pte(mm, va))) {
-            k.mms.setPte(mm, va, changedZero(k.mms.pte(mm, va), k.mms.vma(mm, va)));
+            k.mms.setPte(mm, va, newZeroPagePte(k.mms.pte(mm, va), k.mms.vma(mm, va)));
         }
     }
 
@@ -269,13 +269,13 @@ public class Mprotect extends KernelPath {
      */
     private long computeNewPte(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
-        return PteCodec.isPresent(pte) ? changed(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
+        return PteCodec.isPresent(pte) ? withVmaProtection(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
     }
 
     /** The PTE with the VMA's protection, but without write access if the page needs copy-on-write. */
-    public long changed(long pte, byte vma) {
+    public long withVmaProtection(long pte, byte vma) {
         boolean needsNoCopyOnWrite = VmaFlags.shared(vma) || isExclusive(PteCodec.pfn(pte));
-        return changed(pte, vma, /* writable= */ needsNoCopyOnWrite);
+        return withVmaProtection(pte, vma, /* writable= */ needsNoCopyOnWrite);
     }
 
     /** {@code can_change_private_pte_writable}: whether the page is exclusive and needs no write fault. */
@@ -284,14 +284,14 @@ public class Mprotect extends KernelPath {
     }
 
     /** The PTE with the VMA's protection, without write access unless {@code writable}. */
-    public long changed(long pte, byte vma, boolean writable) {
+    public long withVmaProtection(long pte, byte vma, boolean writable) {
         Prot prot = VmaFlags.prot(vma).min(writable ? Prot.RW : Prot.RO);
         long youngPte = PteCodec.present(PteCodec.pfn(pte), prot, VmaFlags.mte(vma), PteCodec.isDirty(pte));
         return PteCodec.isYoung(pte) ? youngPte : PteCodec.mkOld(youngPte);
     }
 
     /** The new PTE for a mapping of the zero page. That page's tags are always valid, so none need clearing first. */
-    protected long changedZero(long pte, byte vma) {
+    protected long newZeroPagePte(long pte, byte vma) {
         return PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma));
     }
 }

@@ -149,7 +149,7 @@ public class Mremap extends KernelPath {
         }
         // Record the call. There is no next PTE to move until both ranges are empty.
         k.calls.move(mm, va, oldLen, to, newLen, /* next= */ Ids.NO_VPN, /* back= */ false);
-        startIfClear(mm);
+        beginMovingIfCleared(mm);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
@@ -205,7 +205,7 @@ public class Mremap extends KernelPath {
         if (va != Ids.NO_VPN) {
             k.zap.zapPteOrPmd(mm, va, ZapReason.MUNMAP);
         }
-        startIfClear(mm);
+        beginMovingIfCleared(mm);
         return ResultCode.OK;
     }
 
@@ -229,7 +229,7 @@ public class Mremap extends KernelPath {
     }
 
     /** If no PTE is left to zap, creates the destination's VMA and starts to move PTEs. Otherwise does nothing. */
-    public void startIfClear(int mm) {
+    public void beginMovingIfCleared(int mm) {
         if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
             int newLen = k.calls.size(mm);

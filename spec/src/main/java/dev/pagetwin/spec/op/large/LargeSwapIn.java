@@ -56,7 +56,7 @@ public final class LargeSwapIn {
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.needsPage(m, mm); // requires a swap fault that has no page yet
+            Rejection rejection = SwapIn.requireFaultWithoutPage(m, mm); // requires a swap fault that has no page yet
             if (rejection != null) {
                 return rejection;
             }

@@ -79,7 +79,7 @@ public final class SwapIn {
     public record Read(MmId mm, @Nullable Pfn page, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = needsPage(m, mm);
+            Rejection rejection = requireFaultWithoutPage(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -155,7 +155,7 @@ public final class SwapIn {
     public record Retry(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = needsPage(m, mm);
+            Rejection rejection = requireFaultWithoutPage(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -196,7 +196,7 @@ public final class SwapIn {
     }
 
     /** Requires a swap fault in progress that has no page yet. */
-    public static @Nullable Rejection needsPage(Machine m, MmId mm) {
+    public static @Nullable Rejection requireFaultWithoutPage(Machine m, MmId mm) {
         Rejection rejection = inSwapFault(m, mm);
         if (rejection != null) {
             return rejection;

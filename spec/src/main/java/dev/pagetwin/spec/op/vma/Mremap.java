@@ -107,7 +107,7 @@ public record Mremap(
                 }
             }
         }
-        return startIfClear(afterSplit.withMm(mm, space), mm, call);
+        return beginMovingIfCleared(afterSplit.withMm(mm, space), mm, call);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
@@ -125,7 +125,7 @@ public record Mremap(
     }
 
     /** Once the destination is clear, creates the new VMA ({@code copy_vma}) and starts moving PTEs. */
-    private static Machine startIfClear(Machine m, MmId mm, Moving call) {
+    private static Machine beginMovingIfCleared(Machine m, MmId mm, Moving call) {
         if (nextPteToClear(m, mm, call) != null) {
             return m.withCall(mm, call); // a later Clear step zaps that PTE
         }
@@ -191,7 +191,7 @@ public record Mremap(
             Moving call = m.call(mm, Moving.class);
             Va page = nextPteToClear(m, mm, call);
             Machine out = page == null ? m : Zap.zapPteOrPmd(m, mm, page, ZapReason.MUNMAP);
-            return Outcome.ok(startIfClear(out, mm, call));
+            return Outcome.ok(beginMovingIfCleared(out, mm, call));
         }
     }
 

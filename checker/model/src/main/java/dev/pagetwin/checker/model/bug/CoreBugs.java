@@ -212,8 +212,8 @@ final class CoreBugs {
             mteBug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT)
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
-                        protected void written(int pfn) {
-                            super.written(pfn);
+                        protected void clearWritebackFlag(int pfn) {
+                            super.clearWritebackFlag(pfn);
                             k.frames.setDirty(pfn, false);
                         }
                     }));

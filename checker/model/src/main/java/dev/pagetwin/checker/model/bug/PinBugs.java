@@ -80,7 +80,7 @@ final class PinBugs {
             mteBug("swap", "swap-in-claims-shared-page", "swap+fork", "ExclusivePageHasOneOwner")
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
-                        public boolean exclusive(long entry, boolean bypass) {
+                        public boolean isExclusive(long entry, boolean bypass) {
                             return true;
                         }
                     }),

@@ -78,7 +78,7 @@ final class ShmemBugs {
             mteBug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT)
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
-                        protected boolean unchanged(int off, int slot, int pfn) {
+                        protected boolean isStillSwapped(int off, int slot, int pfn) {
                             // The correct method also tests that the file still has the swap entry at offset "off".
                             return k.frames.slot(pfn) == slot;
                         }

@@ -187,7 +187,7 @@ final class StorageBugs {
             tagStorageBug("tagstorage-two-claims", "tag-storage+fork+mprotect", "TagReservationsAreSerialised")
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected boolean claimedByAnother() {
+                        protected boolean isMutexHeld() {
                             return false;
                         }
                     }),

@@ -57,7 +57,7 @@ final class ZeroPageBugs {
             mteBug("vma", "mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT)
                     .replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
-                        protected long changedZero(long pte, byte vma) {
+                        protected long newZeroPagePte(long pte, byte vma) {
                             // The correct method gives the PTE the VMA's new protection and memory type.
                             return pte;
                         }
