@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.DesignOptions;
-import dev.pagetwin.checker.cli.serve.ServedModel;
+import dev.pagetwin.checker.cli.serve.ServedModelLoader;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.twin.Design;
@@ -58,7 +58,7 @@ final class ShowCommand extends Command {
             return outputs.serve(
                     this,
                     designs.loadIfSelected(),
-                    selected -> ServedModel.openFile(file, selected, comparison.of(selected)));
+                    selected -> ServedModelLoader.openFile(file, selected, comparison.of(selected)));
         }
         Path requiredFile = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.readUnparsed(requiredFile);

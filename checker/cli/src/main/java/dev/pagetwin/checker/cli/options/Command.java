@@ -40,6 +40,11 @@ public abstract class Command implements Callable<Integer> {
         return (Pagetwin) spec().root().userObject();
     }
 
+    /** Whether {@code --quiet} was given. */
+    public boolean isQuiet() {
+        return root().quiet();
+    }
+
     public CommandLine commandLine() {
         return spec().commandLine();
     }
@@ -84,7 +89,7 @@ public abstract class Command implements Callable<Integer> {
 
     /** Prints the final sentence in the colour of the verdict (such as PASS). It is wrapped, except with --quiet. */
     public void printVerdictLine(Verdict verdict, String sentence) {
-        List<String> lines = root().quiet() ? List.of(sentence) : Wrap.words("", sentence);
+        List<String> lines = isQuiet() ? List.of(sentence) : Wrap.words("", sentence);
         lines.forEach(line -> out().println(colours().verdict(verdict, line)));
     }
 
@@ -113,9 +118,9 @@ public abstract class Command implements Callable<Integer> {
         return root().interrupt();
     }
 
-    /** Creates the progress display on standard error. {@code work} is its label, such as "review". */
-    public ProgressReporter progressReporter(String work) {
-        return ProgressReporter.of(root().progress(), work, err());
+    /** Creates the progress display on standard error. {@code label} is a word such as "review". */
+    public ProgressReporter progressReporter(String label) {
+        return ProgressReporter.of(root().progress(), label, err());
     }
 
     /** The name of this command in reports: the words after "pagetwin", such as "check" or "linux run". */

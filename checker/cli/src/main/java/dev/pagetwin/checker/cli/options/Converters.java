@@ -99,7 +99,7 @@ public final class Converters {
         /** @throws TypeConversionException if the text is neither on nor off */
         @Override
         public OnOff convert(String text) {
-            return constant(text, OnOff.values());
+            return parseEnum(text, OnOff.values());
         }
     }
 
@@ -121,7 +121,7 @@ public final class Converters {
         /** @throws TypeConversionException if the text names no progress style */
         @Override
         public ProgressReporter.Style convert(String text) {
-            return constant(text, ProgressReporter.Style.values());
+            return parseEnum(text, ProgressReporter.Style.values());
         }
     }
 
@@ -130,12 +130,12 @@ public final class Converters {
         /** @throws TypeConversionException if the text names no comparison */
         @Override
         public Compare convert(String text) {
-            return constant(text, Compare.values());
+            return parseEnum(text, Compare.values());
         }
     }
 
     /** Returns the enum constant whose name in lower case is the text. */
-    private static <E extends Enum<E>> E constant(String text, E[] constants) {
+    private static <E extends Enum<E>> E parseEnum(String text, E[] constants) {
         for (E constant : constants) {
             if (Output.lowerCaseName(constant).equals(text)) {
                 return constant;

@@ -69,32 +69,9 @@ public final class DesignOptions {
         return List.copyOf(names);
     }
 
-    /** The single value of {@code --design}, or the name of the reference if the option is missing. */
-    private String singleName() {
-        if (names.size() > 1) {
-            throw new BadInput("--design: is given " + names.size() + " times, but this command takes one design");
-        }
-        return names.isEmpty() ? Designs.reference().name() : names.get(0);
-    }
-
     /** The name of an option that the user has given, for an error message. Call this only if {@link #isGiven}. */
     public String givenOptionName() {
         return names.isEmpty() ? "--classpath" : "--design";
-    }
-
-    private static boolean isBuiltIn(String designName) {
-        return Designs.named(designName) != null;
-    }
-
-    private static boolean isJavaFile(String designName) {
-        return DesignSource.namesJavaFile(designName);
-    }
-
-    /** The jars and directories of all {@code --classpath} options. */
-    private List<Path> classpathEntries() {
-        return classpath.stream()
-                .flatMap(text -> DesignClassPath.parse(text).stream())
-                .toList();
     }
 
     /**
@@ -121,29 +98,20 @@ public final class DesignOptions {
      * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
      */
     public Design load(String designName) {
-        if (!classpath.isEmpty()) {
-            if (names.isEmpty()) {
-                throw new BadInput("--classpath without --design: expected the name of a class on it");
-            }
-            if (names.stream().allMatch(DesignOptions::isBuiltIn)) {
-                throw new BadInput(
-                        "--classpath: has no effect with the built-in design " + designName + "; add --design CLASS");
-            }
-        }
-
+        rejectUselessClasspath(designName);
         Design builtIn = Designs.named(designName);
         if (builtIn != null) {
             return builtIn;
         }
-        // The name has no dot, so it is not a Java file. There is no class path, so it is unlikely to be a class. It is
-        // probably a misspelt built-in design.
-        if (classpath.isEmpty() && !designName.contains(".")) {
+        boolean looksLikeFileOrClass = designName.contains(".") || !classpath.isEmpty();
+        if (!looksLikeFileOrClass) {
+            // Probably a misspelt built-in design.
             throw BadInput.unknown(
                     "--design", designName, "a design, a .java file or a class", Names.designs(), "list designs");
         }
         try {
             UserDesign design = isJavaFile(designName)
-                    ? UserDesign.load(compiledSource(designName), DesignSource.parametersIn(designName))
+                    ? UserDesign.load(compileOnce(designName), DesignSource.parametersIn(designName))
                     : UserDesign.load(designName, classpathEntries());
             loaded.add(design);
             return design;
@@ -152,52 +120,48 @@ public final class DesignOptions {
         }
     }
 
-    /** Returns the compiled Java file that a value of {@code --design} names, and compiles it on first use. */
-    private DesignSource compiledSource(String design) {
-        return compiled.computeIfAbsent(
-                DesignSource.fileIn(design),
-                file -> DesignSource.compile(file, classpathEntries(), /* searched= */ directory -> {}));
-    }
-
-    /**
-     * The value of {@code --design}, with the name of the compiled class in place of a Java file. For example,
-     * {@code Pool.java(8)} becomes {@code example.Pool(8)}.
-     */
-    private String className() {
-        String design = singleName();
-        return isJavaFile(design) ? compiledSource(design).className() + DesignSource.parametersIn(design) : design;
-    }
-
-    /** The class path from which the design can be loaded, including the output of the compiler. */
-    private List<Path> runtimeClasspath() {
-        return isJavaFile(singleName()) ? compiledSource(singleName()).classpath() : classpathEntries();
+    /** Throws if {@code --classpath} is given, but no {@code --design} could use it. */
+    private void rejectUselessClasspath(String designName) {
+        if (classpath.isEmpty()) {
+            return;
+        }
+        if (names.isEmpty()) {
+            throw new BadInput("--classpath without --design: expected the name of a class on it");
+        }
+        if (names.stream().allMatch(DesignOptions::isBuiltIn)) {
+            throw new BadInput(
+                    "--classpath: has no effect with the built-in design " + designName + "; add --design CLASS");
+        }
     }
 
     /**
      * Compiles the design now, if it is a Java file, and shows "compiling" on the progress display. Afterwards the
      * display shows "loading", since the caller loads the design next.
      *
-     * @param searched is called with each directory in which the compiler looks for sources, before any file in that
-     *     directory is read
+     * @param onSourceDirectory is called with each directory in which the compiler looks for sources, before any file
+     *     in that directory is read
      * @throws BadInput if the file cannot be compiled
      */
-    public void compile(Progress progress, Consumer<Path> searched) {
-        if (isJavaFile(singleName())) {
-            Path file = DesignSource.fileIn(singleName());
-            progress.at("compiling " + file, /* steps= */ 0, /* max= */ 0);
-            compiled.computeIfAbsent(file, key -> DesignSource.compile(file, classpathEntries(), searched));
+    public void compile(Progress progress, Consumer<Path> onSourceDirectory) {
+        String designName = singleName();
+        if (isJavaFile(designName)) {
+            progress.at("compiling " + DesignSource.fileIn(designName), /* steps= */ 0, /* max= */ 0);
+            compileOnce(designName, onSourceDirectory);
         }
         if (!names.isEmpty()) {
-            progress.at("loading " + singleName(), /* steps= */ 0, /* max= */ 0);
+            progress.at("loading " + designName, /* steps= */ 0, /* max= */ 0);
         }
     }
 
-    /** The same options, with nothing compiled or loaded yet. */
-    public DesignOptions unloadedCopy() {
-        DesignOptions copy = new DesignOptions();
-        copy.names.addAll(names);
-        copy.classpath.addAll(classpath);
-        return copy;
+    /** Compiles the Java file that a value of {@code --design} names, unless that has been done already. */
+    private DesignSource compileOnce(String designName, Consumer<Path> onSourceDirectory) {
+        return compiled.computeIfAbsent(
+                DesignSource.fileIn(designName),
+                file -> DesignSource.compile(file, classpathEntries(), onSourceDirectory));
+    }
+
+    private DesignSource compileOnce(String designName) {
+        return compileOnce(designName, directory -> {});
     }
 
     /** Closes the jars that were opened, and deletes the classes that were compiled. */
@@ -206,6 +170,14 @@ public final class DesignOptions {
         loaded.clear();
         compiled.values().forEach(DesignSource::discard);
         compiled.clear();
+    }
+
+    /** The same options, with nothing compiled or loaded yet. */
+    public DesignOptions unloadedCopy() {
+        DesignOptions copy = new DesignOptions();
+        copy.names.addAll(names);
+        copy.classpath.addAll(classpath);
+        return copy;
     }
 
     /**
@@ -217,10 +189,12 @@ public final class DesignOptions {
     public List<Path> watchedPaths() {
         List<Path> paths = new ArrayList<>();
         classpath.forEach(text -> paths.addAll(DesignClassPath.pathsToWatch(text)));
-        if (isJavaFile(singleName())) {
-            DesignSource.requireCompilable(DesignSource.fileIn(singleName()));
-            paths.add(DesignSource.fileIn(singleName()));
-        } else if (classpath.isEmpty() || isBuiltIn(singleName())) {
+        String designName = singleName();
+        if (isJavaFile(designName)) {
+            Path file = DesignSource.fileIn(designName);
+            DesignSource.requireCompilable(file);
+            paths.add(file);
+        } else if (classpath.isEmpty() || isBuiltIn(designName)) {
             throw new BadInput(
                     "--watch: has no files to watch; add --design FILE.java, or --design CLASS and --classpath");
         }
@@ -237,7 +211,8 @@ public final class DesignOptions {
     public void replayForDebugger(List<Path> files) {
         if (names.size() == 1 && !isBuiltIn(singleName())) {
             DebuggerReplay.replayInAdvance(
-                    () -> UserDesign.loadWithoutLeakCheck(className(), runtimeClasspath(), /* testLoader= */ null),
+                    () -> UserDesign.loadWithoutLeakCheck(
+                            classWithArguments(), runtimeClasspath(), /* testLoader= */ null),
                     files);
         }
     }
@@ -253,8 +228,47 @@ public final class DesignOptions {
         List<String> paths = runtimeClasspath().stream()
                 .map(path -> path.toAbsolutePath().toString())
                 .toList();
-        // A DesignName has all that a worker needs to load the design itself.
-        DesignName localName = new DesignName(/* bug= */ null, className(), paths, compare);
-        return new ClusterAndDesignName(cluster, localName.shippedTo(cluster));
+        DesignName loadingInstructions = new DesignName(/* bug= */ null, classWithArguments(), paths, compare);
+        return new ClusterAndDesignName(cluster, loadingInstructions.shippedTo(cluster));
+    }
+
+    /**
+     * The value of {@code --design}, with the name of the compiled class in place of a Java file. For example,
+     * {@code Pool.java(8)} becomes {@code example.Pool(8)}.
+     */
+    private String classWithArguments() {
+        String designName = singleName();
+        if (!isJavaFile(designName)) {
+            return designName;
+        }
+        return compileOnce(designName).className() + DesignSource.parametersIn(designName);
+    }
+
+    /** The class path from which the design can be loaded, including the output of the compiler. */
+    private List<Path> runtimeClasspath() {
+        return isJavaFile(singleName()) ? compileOnce(singleName()).classpath() : classpathEntries();
+    }
+
+    /** The single value of {@code --design}, or the name of the reference if the option is missing. */
+    private String singleName() {
+        if (names.size() > 1) {
+            throw new BadInput("--design: is given " + names.size() + " times, but this command takes one design");
+        }
+        return names.isEmpty() ? Designs.reference().name() : names.get(0);
+    }
+
+    /** The jars and directories of all {@code --classpath} options. */
+    private List<Path> classpathEntries() {
+        return classpath.stream()
+                .flatMap(text -> DesignClassPath.parse(text).stream())
+                .toList();
+    }
+
+    private static boolean isBuiltIn(String designName) {
+        return Designs.named(designName) != null;
+    }
+
+    private static boolean isJavaFile(String designName) {
+        return DesignSource.namesJavaFile(designName);
     }
 }

@@ -85,19 +85,19 @@ public final class EngineOptions {
     }
 
     private void rejectSparkOptions(@Nullable Integer shards) {
-        String given;
         if (master != null) {
-            given = "--master";
-        } else if (shards != null) {
-            given = "--shards";
-        } else if (!conf.isEmpty()) {
-            given = "--conf";
-        } else {
-            given = null;
+            throw needsSpark("--master");
         }
-        if (given != null) {
-            throw new BadInput(given + ": needs --engine spark");
+        if (shards != null) {
+            throw needsSpark("--shards");
         }
+        if (!conf.isEmpty()) {
+            throw needsSpark("--conf");
+        }
+    }
+
+    private static BadInput needsSpark(String option) {
+        return new BadInput(option + ": needs --engine spark");
     }
 
     /** The keys and values of {@code --conf}. */

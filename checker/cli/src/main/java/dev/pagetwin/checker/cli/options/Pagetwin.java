@@ -74,6 +74,15 @@ public final class Pagetwin implements Callable<Integer> {
         }
     }
 
+    /** Notes that a file could not be written. The message is printed at exit. */
+    public void addWriteError(String message) {
+        writeErrors.add(message);
+    }
+
+    public boolean hasWriteErrors() {
+        return !writeErrors.isEmpty();
+    }
+
     /** The error messages for files that could not be written. Callers may add to the list; it is printed at exit. */
     public List<String> writeErrors() {
         return writeErrors;

@@ -36,12 +36,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         return total == 0 ? 0 : Math.min(100, 100 * done / total);
     }
 
-    /** Creates a reporter. {@code work} is the label of its output, such as the name of the command. */
-    public static ProgressReporter of(Style style, String work, PrintWriter err) {
+    /** Creates a reporter. {@code label} begins its output, and is for example the name of the command. */
+    public static ProgressReporter of(Style style, String label, PrintWriter err) {
         return switch (style) {
-            case AUTO -> of(Terminal.present() ? Style.BAR : Style.PLAIN, work, err);
-            case PLAIN -> new Plain(work, err);
-            case BAR -> new Bar(work, err);
+            case AUTO -> of(Terminal.present() ? Style.BAR : Style.PLAIN, label, err);
+            case PLAIN -> new Plain(label, err);
+            case BAR -> new Bar(label, err);
             case NONE -> new None();
         };
     }
@@ -56,15 +56,15 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         private static final long FIRST_LINE_DELAY_MS = 1_000;
         private static final long LINE_INTERVAL_MS = 4_000;
 
-        private final String work;
+        private final String label;
         private final PrintWriter err;
         private volatile @Nullable Update latest;
         private @Nullable Thread printerThread;
 
         private record Update(String activity, long done, long total) {}
 
-        Plain(String work, PrintWriter err) {
-            this.work = work;
+        Plain(String label, PrintWriter err) {
+            this.label = label;
             this.err = err;
         }
 
@@ -96,12 +96,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
                         String amount = isTotalUnknown
                                 ? TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s, "
                                 : percent(update.done(), update.total()) + "%, ";
-                        err.println(work + ": " + amount + update.activity());
+                        err.println(label + ": " + amount + update.activity());
                         err.flush();
                     }
                 }
             } catch (InterruptedException e) {
-                // The work is done.
+                // close() has stopped this thread.
                 return;
             }
         }
@@ -119,12 +119,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         /** As the maximum of a bar, says that the total is unknown. */
         private static final int INDEFINITE = -1;
 
-        private final String work;
+        private final String label;
         private final PrintWriter err;
         private @Nullable ProgressBar bar;
 
-        Bar(String work, PrintWriter err) {
-            this.work = work;
+        Bar(String label, PrintWriter err) {
+            this.label = label;
             this.err = err;
         }
 
@@ -160,7 +160,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
 
         private ProgressBar startBar() {
             return new ProgressBarBuilder()
-                    .setTaskName(work)
+                    .setTaskName(label)
                     .setInitialMax(100)
                     .setUnit("", 1)
                     .setStyle(ProgressBarStyle.ASCII)

@@ -40,6 +40,8 @@ import picocli.CommandLine.Option;
  * </ol>
  */
 public final class Reports {
+    private static final Path CURRENT_DIRECTORY = Path.of("");
+
     @Option(
             names = "--baseline",
             paramLabel = "FILE",
@@ -94,69 +96,42 @@ public final class Reports {
         command.stopGracefullyOnSignal();
         checkWritable(out);
         String name = command.name();
-        Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
-        boolean isNewBaseline = knownFailures.isBeingRecorded();
-        if (bisect && isNewBaseline) {
-            throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
-        }
+        Baseline knownFailures = readBaseline(command);
         RunContext context;
         RunResult result;
         boolean wasInterrupted;
         try (ProgressReporter display = command.progressReporter(name)) {
             // The work may print its verdict early: a search prints FAIL before it shrinks the counterexample.
             EarlyVerdictPrinter progress = new EarlyVerdictPrinter(display, command.err());
-            Path outputDirectory = out == null ? Path.of("") : out;
-            boolean wantsHtml = html != null;
             context = new RunContext(
                     budget,
                     seed,
                     threads,
-                    outputDirectory,
-                    wantsHtml,
+                    out == null ? CURRENT_DIRECTORY : out,
+                    html != null,
                     progress,
                     command.stop(),
                     knownFailures,
-                    /* errors= */ command.root().writeErrors()::add);
-            RunResult rawResult = runCatchingReferenceBugs(work, context);
-            result = knownFailures.markKnownFailures(rawResult);
+                    command.root()::addWriteError);
+            result = knownFailures.markKnownFailures(runCatchingReferenceBugs(work, context));
             // A Ctrl-C after an early verdict does not count as an interruption, since that verdict still stands.
             wasInterrupted = context.stop().shouldStop() && !progress.hasPrintedVerdict();
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
                 throw e;
             }
-            // Under git bisect, a commit that cannot be tested is skipped.
-            String.valueOf(e.getMessage())
-                    .lines()
-                    .forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
+            // Tell git bisect to skip this commit, since it cannot be tested.
+            printError(command, e);
             return ExitCode.BISECT_SKIP;
         }
         RunReport report = new RunReport(name, wasInterrupted ? result.interrupted() : result);
         writeReports(report, context);
         // An interrupted run may have missed failures, so it must not become the baseline.
         if (!wasInterrupted) {
-            recordBaseline(command, result, context);
+            recordBaselineIfNew(command, result, context);
         }
         print(command, report);
         return exitCode(command, report);
-    }
-
-    private int exitCode(Command command, RunReport report) {
-        int code = report.result().verdict().exitCode();
-        // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
-        // be written, tell git to skip the commit.
-        // root() is the top-level command, which collects the errors of file writes.
-        boolean hasWriteErrors = !command.root().writeErrors().isEmpty();
-        boolean untested = code == ExitCode.INCONCLUSIVE || hasWriteErrors;
-        return bisect && untested ? ExitCode.BISECT_SKIP : code;
-    }
-
-    /**
-     * Runs the work. If the work runs into a bug in pagetwin's own implementation (the reference), the result is a FAIL
-     * with a counterexample for that bug.
-     */
-    private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
-        return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);
     }
 
     /**
@@ -181,6 +156,28 @@ public final class Reports {
         }
     }
 
+    /** Reads the file of {@code --baseline}. Without that option, no failure is known. */
+    private Baseline readBaseline(Command command) {
+        Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
+        if (bisect && knownFailures.isBeingRecorded()) {
+            throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
+        }
+        return knownFailures;
+    }
+
+    /**
+     * Runs the work. If the work runs into a bug in pagetwin's own implementation (the reference), the result is a FAIL
+     * with a counterexample for that bug.
+     */
+    private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
+        return EarlyFailures.runAndReport(() -> work.apply(context), FailureResults.fileWriter(context), context);
+    }
+
+    private static void printError(Command command, Exception error) {
+        String message = String.valueOf(error.getMessage());
+        message.lines().forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
+    }
+
     /** Writes each report file that an option asks for. */
     private void writeReports(RunReport report, RunContext context) {
         String suite = "pagetwin " + report.command();
@@ -201,7 +198,7 @@ public final class Reports {
     }
 
     /** Writes this run's failures to the file of {@code --baseline}, if that file did not exist before. */
-    private void recordBaseline(Command command, RunResult result, RunContext context) {
+    private void recordBaselineIfNew(Command command, RunResult result, RunContext context) {
         Path file = baseline;
         boolean isNewBaseline = context.baseline().isBeingRecorded();
         if (file == null || !isNewBaseline) {
@@ -219,19 +216,26 @@ public final class Reports {
             command.printJson(report.json());
             return;
         }
-        // root() is the top-level command, which has --quiet.
         if (command.listsEveryTest()) {
-            command.print(report.listing(command.colours(), command.root().quiet()));
-        } else if (!command.root().quiet()) {
+            command.print(report.listing(command.colours(), command.isQuiet()));
+        } else if (!command.isQuiet()) {
             command.print(report.summary(command.colours()));
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());
-        // If the work has written its own report of all tests, the last line is not wrapped.
+        // printVerdictLine wraps a long line. If the work has a separate report of all tests, the line stays whole.
         if (report.result().hasCompleteReport()) {
             command.out().println(command.colours().verdict(verdict, lastLine));
         } else {
             command.printVerdictLine(verdict, lastLine);
         }
+    }
+
+    private int exitCode(Command command, RunReport report) {
+        int code = report.result().verdict().exitCode();
+        // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
+        // be written, tell git to skip the commit.
+        boolean untested = code == ExitCode.INCONCLUSIVE || command.root().hasWriteErrors();
+        return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }
 }

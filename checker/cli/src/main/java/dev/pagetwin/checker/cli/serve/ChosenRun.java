@@ -1,26 +1,18 @@
 package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.script.steps.FinishKeyword;
-import dev.pagetwin.checker.model.script.steps.RejectedStepAdvice;
-import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
-import dev.pagetwin.spec.op.catalog.OpKind;
-import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.op.compound.Raced;
 import java.util.List;
 
 /**
@@ -48,19 +40,12 @@ final class ChosenRun {
     }
 
     /**
-     * Takes one step from a URL. The step need not be possible in the current state. Like a counterexample, a URL may
-     * hold a step that the specification rejects, to test that the design rejects it too.
+     * Takes one step from a URL, even if the specification rejects it.
      *
      * @throws BadInput if the text is not a step, or lacks an argument
      */
     void takeStepFromUrl(String text) {
-        Op op = parseStep(text);
-        // The parser fills in omitted arguments. A URL must have them all, so the step must print exactly as it was
-        // written.
-        if (!OpText.of(op).equals(text)) {
-            throw errorAtNextStep("'" + text + "' lacks an argument; write them all, as in '" + OpText.of(op) + "'");
-        }
-        take(op);
+        take(nextStepParser().parseFromUrl(text));
     }
 
     /**
@@ -69,48 +54,24 @@ final class ChosenRun {
      * <p>A move and a step may have the same name, such as {@code fork}. The bare name then means the move. To get the
      * step, the user puts its number in front: {@code 5 fork} takes the single step as step 5 of the run.
      *
-     * @param page the selected page of memory, such as {@code A v0}, which supplies an omitted process and address; may
-     *     be empty
+     * @param selectedPageName the selected page of memory, such as {@code A v0}, which supplies an omitted process and
+     *     address; may be empty
      * @throws BadInput if the line is malformed or not possible
      */
-    void takeTypedLine(String line, String page) {
+    void takeTypedLine(String line, String selectedPageName) {
         requireNoFailure();
-        SelectedPage selectedPage = PageSelector.select(this, page);
+        SelectedPage selectedPage = PageSelector.select(this, selectedPageName);
         if (line.equals(FinishKeyword.WORD)) {
             finishCallsInProgress();
             return;
         }
-        // Null if the line is not a move.
         Moves.Move move = servedModel.moves().parse(line, selectedPage);
-        if (move != null) {
+        if (move == null) {
+            take(nextStepParser().parseTyped(line, selectedPage));
+        } else {
             move.runOn(run);
-            requireWithinLimit();
-            return;
+            requireWithinStepLimit();
         }
-        takeTypedStep(line, selectedPage);
-    }
-
-    /** Takes a typed step, or explains why it is not possible. */
-    private void takeTypedStep(String line, SelectedPage selectedPage) {
-        // Drop the step number, if there is one.
-        String step = line.replaceFirst("^\\d+ ", "");
-        List<String> argumentNames = Ops.kindOf(parseStep(step)).args().stream()
-                .map(OpKind.Arg::name)
-                .toList();
-        // If the user has omitted the process or the address, take it from the selected page.
-        Op op = parseStep(selectedPage.appendDefaultArguments(step, argumentNames, /* defaultable= */ "mm", "va"));
-        // The guard is the step's precondition. It returns null if the step is possible.
-        Rejection reason = op.guard(run.machine());
-        if (reason != null) {
-            String advice = RejectedStepAdvice.advice(op, run.machine());
-            throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
-                    + (advice == null ? "" : "; " + advice));
-        }
-        // A Raced is a step during which another CPU accesses a PTE. That access has a precondition of its own.
-        if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
-            throw errorAtNextStep("this race cannot happen; it needs a PTE of a running process");
-        }
-        take(op);
     }
 
     /** Takes the remaining steps of all kernel calls that earlier steps have begun. */
@@ -120,73 +81,36 @@ final class ChosenRun {
         }
         // The predicate could restrict the steps to those of one Linux release. Here every step is allowed.
         FinishKeyword.finishCallsIn(run, /* release= */ op -> true);
-        requireWithinLimit();
-    }
-
-    private Op parseStep(String text) {
-        try {
-            return StepCandidates.parseAndComplete(text, run.machine());
-        } catch (CexException e) {
-            throw errorAtNextStep(e.problem());
-        }
+        requireWithinStepLimit();
     }
 
     /** Appends a step, whether or not the specification accepts it. Throws if the run has failed or is too long. */
     void take(Op op) {
         requireNoFailure();
-        requireRoomFor(1);
+        if (run.ops().size() >= servedModel.maxSteps()) {
+            throw tooLong();
+        }
         run.take(op);
     }
 
-    /**
-     * Throws if the run has become too long. Call this after a move, whose number of steps is not known in advance.
-     */
-    private void requireWithinLimit() {
-        requireRoomFor(0);
-    }
-
-    /** Throws if this number of further steps would make the run too long for the web page. */
-    private void requireRoomFor(int steps) {
-        if (run.ops().size() + steps > servedModel.maxSteps()) {
-            throw errorAtNextStep("the run is too long; the most steps are " + servedModel.maxSteps());
+    void requireNoFailure() {
+        if (run.hasFailed()) {
+            throw new BadInput("the run has failed at step " + run.ops().size() + "; go back to an earlier step");
         }
     }
 
-    /**
-     * Returns a copy with further steps that read every page back and free everything. Many lost tags and leaks show
-     * only then.
-     */
-    ChosenRun withCleanup() {
-        ChosenRun copy = copy();
-        Cleanup.appendTo(copy.run);
-        return copy;
-    }
-
-    private ChosenRun copy() {
-        return withFirstSteps(run.ops().size());
-    }
-
-    /** Returns a copy that has only the first {@code steps} steps of this run. */
-    ChosenRun withFirstSteps(int steps) {
-        ChosenRun copy = new ChosenRun(servedModel, compare());
-        run.ops().subList(0, steps).forEach(copy.run::take);
-        return copy;
-    }
-
-    /** Returns a copy in which every kernel call in progress has been completed, except a swapoff. */
-    ChosenRun withCallsFinished() {
-        ChosenRun copy = copy();
-        Cleanup.of(copy.run).finishCalls();
-        return copy;
-    }
-
-    /** The steps that a move would take on the specification. Empty if the move is not possible now. */
-    List<Op> stepsOf(Moves.Move move) {
-        try {
-            return move.steps(machine());
-        } catch (BadInput notPossible) {
-            return List.of();
+    private void requireWithinStepLimit() {
+        if (!fitsOnPage()) {
+            throw tooLong();
         }
+    }
+
+    private BadInput tooLong() {
+        return nextStepParser().error("the run is too long; the most steps are " + servedModel.maxSteps());
+    }
+
+    private StepParser nextStepParser() {
+        return new StepParser(run.machine(), run.ops().size() + 1);
     }
 
     /** A copy with one more move. */
@@ -201,24 +125,46 @@ final class ChosenRun {
         return copy;
     }
 
-    /** Whether the run is short enough for the web page, which holds the state after every step. */
-    boolean fitsOnPage() {
-        return run.ops().size() <= servedModel.maxSteps();
+    /** Returns a copy in which every kernel call in progress has been completed, except a swapoff. */
+    ChosenRun withCallsFinished() {
+        ChosenRun copy = copy();
+        Cleanup.of(copy.run).finishCalls();
+        return copy;
     }
 
-    /** Where the design first departed from the specification. Call only if the run {@link #hasFailed}. */
-    Divergence divergence() {
-        return run.recorded().failure();
+    /**
+     * Returns a copy with further steps that read every page back and free everything. Many lost tags and leaks show
+     * only then.
+     */
+    ChosenRun withCleanup() {
+        ChosenRun copy = copy();
+        Cleanup.appendTo(copy.run);
+        return copy;
     }
 
-    void requireNoFailure() {
-        if (run.hasFailed()) {
-            throw new BadInput("the run has failed at step " + run.ops().size() + "; go back to an earlier step");
+    /** Returns a copy that has only the first {@code steps} steps of this run. */
+    ChosenRun withFirstSteps(int steps) {
+        ChosenRun copy = new ChosenRun(servedModel, compare());
+        run.ops().subList(0, steps).forEach(copy.run::take);
+        return copy;
+    }
+
+    private ChosenRun copy() {
+        return withFirstSteps(run.ops().size());
+    }
+
+    /** The steps that a move would take on the specification. Empty if the move is not possible now. */
+    List<Op> stepsOf(Moves.Move move) {
+        try {
+            return move.steps(machine());
+        } catch (BadInput notPossible) {
+            return List.of();
         }
     }
 
-    private BadInput errorAtNextStep(String problem) {
-        return new BadInput("step " + (run.ops().size() + 1) + ": " + problem);
+    /** Whether the run is short enough for the browser, which is sent the state after every step. */
+    boolean fitsOnPage() {
+        return run.ops().size() <= servedModel.maxSteps();
     }
 
     ServedModel servedModel() {
@@ -241,6 +187,11 @@ final class ChosenRun {
 
     boolean hasFailed() {
         return run.hasFailed();
+    }
+
+    /** Where the design first departed from the specification. Call only if the run {@link #hasFailed}. */
+    Divergence divergence() {
+        return run.recorded().failure();
     }
 
     /** The steps in the form in which a counterexample file lists them. {@link #ops} gives the bare operations. */

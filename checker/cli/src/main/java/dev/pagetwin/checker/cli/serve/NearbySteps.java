@@ -1,26 +1,19 @@
 package dev.pagetwin.checker.cli.serve;
 
-import dev.pagetwin.checker.model.report.diagram.PagePlace;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -34,18 +27,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * these values into steps.
  */
 final class NearbySteps {
-    /** If the machine has at most this many folios, all of them count as near. */
-    private static final int FEW_FOLIOS = 4;
-
-    /** Limits how many folios, and how many swap slots, are picked besides those behind the near addresses. */
-    private static final int MAX_EXTRA_VALUES = 4;
-
     private final SelectedPage page;
     private final Machine machine;
+    private final NearbyFramesAndSlots framesAndSlots;
+
+    /** Many operations have an argument in common, such as {@code va}. Its values are computed only once. */
+    private final Map<String, List<@Nullable Object>> valuesByArgument = new HashMap<>();
 
     NearbySteps(SelectedPage page) {
         this.page = page;
         this.machine = page.machine();
+        this.framesAndSlots = new NearbyFramesAndSlots(page);
     }
 
     /**
@@ -54,16 +46,16 @@ final class NearbySteps {
      */
     List<Op> list() {
         List<Op> steps = new ArrayList<>();
-        // Many operations have an argument in common, such as va. Its values are computed only once.
-        Map<String, List<@Nullable Object>> valuesBySignature = new HashMap<>();
         for (OpKind kind : Ops.KINDS) {
-            StepCandidates candidates = StepCandidates.forKind(kind, arg -> {
-                String signature = arg.name() + arg.type() + arg.nullable();
-                return valuesBySignature.computeIfAbsent(signature, key -> valuesOf(arg));
-            });
+            StepCandidates candidates = StepCandidates.forKind(kind, this::cachedValuesOf);
             steps.addAll(candidates.possibleOrBestRejected(machine));
         }
         return steps;
+    }
+
+    private List<@Nullable Object> cachedValuesOf(OpKind.Arg arg) {
+        String key = arg.name() + arg.type() + arg.nullable();
+        return valuesByArgument.computeIfAbsent(key, unused -> valuesOf(arg));
     }
 
     /**
@@ -94,12 +86,11 @@ final class NearbySteps {
             return page.nearbyAddresses();
         }
         if (arg.type() == Pfn.class) {
-            return frames();
+            return framesAndSlots.frames();
         }
         return switch (arg.name()) {
-            case "slot" -> slots();
-            // The offset in the shmem file.
-            case "off" -> List.of(offset());
+            case "slot" -> framesAndSlots.slots();
+            case "off" -> List.of(shmemOffset());
             case "len", "size" -> List.of(1, page.folioPages());
             case "order" -> List.of(machine.bounds().order());
             // 1 comes first, since a new page already holds 0.
@@ -115,98 +106,8 @@ final class NearbySteps {
     }
 
     /** The offset in the shmem file that the page maps, or else offset 0. */
-    private Offset offset() {
+    private Offset shmemOffset() {
         Offset mapped = machine.alive(page.mm()) ? machine.offset(page.mm(), page.va()) : null;
         return mapped == null ? Offset.of(0) : mapped;
-    }
-
-    /** The frame and swap slot behind each near address in each process, with the selected page first. */
-    private List<PagePlace> places() {
-        List<PagePlace> places = new ArrayList<>(List.of(PagePlace.of(machine, page.mm(), page.va())));
-        for (MmId owner : machine.mms().keys()) {
-            page.nearbyAddresses().forEach(address -> places.add(PagePlace.of(machine, owner, address)));
-        }
-        return places;
-    }
-
-    /**
-     * The near page frames: the folios at the near addresses, a few unmapped folios, a few free frames, and a frame
-     * that is unavailable for data.
-     */
-    private List<Pfn> frames() {
-        List<Pfn> frames = new ArrayList<>();
-        for (PagePlace place : places()) {
-            Pfn frame = place.frame();
-            if (frame != null) {
-                // Steps name a folio by its first frame, the head.
-                frames.add(machine.head(frame));
-            }
-        }
-        // Add folios that are not mapped anywhere. If the machine has only a few folios, add them all.
-        machine.folios().keys().stream()
-                .filter(head -> machine.folios().size() <= FEW_FOLIOS || machine.mappingsOfFolio(head) == 0)
-                .limit(MAX_EXTRA_VALUES)
-                .forEach(frames::add);
-        List<Pfn> free = machine.bounds().pfns().stream()
-                .filter(frame -> machine.free(frame) && !machine.unavailableForData(frame))
-                .toList();
-        // Add free frames that can have memory tags.
-        frames.addAll(
-                pickForPageAndFolio(free.stream().filter(machine::taggable).toList()));
-        // Add one free frame of tag storage: the RAM that holds other frames' tags, and can be lent out for data.
-        free.stream()
-                .filter(frame -> machine.blockAround(frame) != null)
-                .limit(1)
-                .forEach(frames::add);
-        // Add a frame that must not hold data, to test that the design refuses it.
-        machine.bounds().pfns().stream()
-                .filter(machine::unavailableForData)
-                .limit(1)
-                .forEach(frames::add);
-        return frames;
-    }
-
-    /**
-     * The near swap slots: the slots of the near addresses, a few allocated slots that no swap entry refers to, and
-     * free slots of each device.
-     */
-    private List<SlotId> slots() {
-        List<SlotId> slots = new ArrayList<>();
-        for (PagePlace place : places()) {
-            SlotId slot = place.slot();
-            if (slot != null) {
-                slots.add(slot);
-            }
-        }
-        Predicate<SlotId> isFree = slot -> machine.slot(slot).state() == SlotState.FREE;
-        machine.bounds().slotIds().stream()
-                .filter(slot -> !isFree.test(slot) && machine.users(slot) == 0)
-                .limit(MAX_EXTRA_VALUES)
-                .forEach(slots::add);
-        for (SwapDeviceId device : machine.bounds().deviceIds()) {
-            slots.addAll(pickForPageAndFolio(
-                    machine.bounds().slotsOf(device).stream().filter(isFree).toList()));
-        }
-        return slots;
-    }
-
-    /**
-     * Picks a free frame or slot for a single page, and another for a large folio. The page gets the first element. The
-     * folio gets the start of the first aligned range that is long enough, if there is such a range. For example, if
-     * 1, 2, 4, 5, 6 and 7 are free and a folio has four pages, the result is 1 and 4.
-     *
-     * @param free the free frames or slots, in rising order
-     */
-    private <T extends Id> List<T> pickForPageAndFolio(List<T> free) {
-        int lastOffset = page.folioPages() - 1;
-        for (int i = 0; i + lastOffset < free.size(); i++) {
-            int start = free.get(i).index();
-            boolean isAligned = start % page.folioPages() == 0;
-            boolean isContiguous = free.get(i + lastOffset).index() == start + lastOffset;
-            if (isAligned && isContiguous) {
-                return List.of(free.get(0), free.get(i));
-            }
-        }
-        return free.subList(0, Math.min(1, free.size()));
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
@@ -112,14 +113,16 @@ public record SelectedPage(Machine machine, MmId mm, Va va) {
 
     /** Whether a VMA begins at this address in any process. */
     private boolean beginsVma(Va address) {
-        return machine.mms().any(space -> {
-            if (!space.vmas().has(address)) {
-                return false;
-            }
-            // The attributes of a VMA are stored for each page, so a VMA begins where the attributes change.
-            return address.index() == 0
-                    || !Objects.equals(space.vmas().get(address), space.vmas().get(address.plus(-1)));
-        });
+        return machine.mms().any(space -> beginsVma(space, address));
+    }
+
+    private static boolean beginsVma(Mm space, Va address) {
+        if (!space.vmas().has(address)) {
+            return false;
+        }
+        // The attributes of a VMA are stored for each page, so a VMA begins where the attributes change.
+        return address.index() == 0
+                || !Objects.equals(space.vmas().get(address), space.vmas().get(address.plus(-1)));
     }
 
     /** The same page in a later state. */

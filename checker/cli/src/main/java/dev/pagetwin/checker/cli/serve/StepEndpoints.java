@@ -83,14 +83,11 @@ final class StepEndpoints {
      */
     private void answer(HttpExchange exchange, String endpoint, StepQuery query) throws IOException {
         switch (endpoint) {
-            case "" -> sendPage(exchange, query);
+            case "" -> sendMainPage(exchange, query);
             case "next" -> {
                 ChosenRun run = replay(query);
-                send(
-                        exchange,
-                        HTTP_OK,
-                        HTML,
-                        ServedPages.nextStepsFragment(run, PageSelector.select(run, query.selectedPageName()), query));
+                SelectedPage selectedPage = PageSelector.select(run, query.selectedPageName());
+                send(exchange, HTTP_OK, HTML, ServedPages.nextStepsFragment(run, selectedPage, query));
             }
             case "take" -> {
                 ChosenRun run = replay(query);
@@ -118,7 +115,7 @@ final class StepEndpoints {
     }
 
     /** Sends the main page. If the URL has an invalid step, the page shows the error and the steps before it. */
-    private void sendPage(HttpExchange exchange, StepQuery query) throws IOException {
+    private void sendMainPage(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = query.boot(servedModel);
         String error = "";
         try {
@@ -170,7 +167,7 @@ final class StepEndpoints {
             NearestFailure nearest = NearestFailure.search(
                     run,
                     selectedPage,
-                    /* budget= */ NearestFailure.DEFAULT_BUDGET,
+                    NearestFailure.DEFAULT_BUDGET,
                     text -> lines.println("progress " + text),
                     /* stop= */ lines::checkError);
             // Null if the search has found no failure.

@@ -26,18 +26,12 @@ import java.util.stream.Collectors;
  * <p>Each {@code add} method adds pages to the site. Some also return a view: a record that the HTML templates read.
  */
 final class DiagramPages {
-    /** Stands for an operation's name when it does not matter which operation has taken an arrow. */
-    private static final String ANY_OPERATION = Sighting.ANY;
-
     private final SitePages pages;
     /** Adds the page with an operation's source code, which the site calls its rule. */
     private final RulePages rulePages;
 
-    /**
-     * Draws the diagrams, and holds the recorded data. {@code traces()} has all traces. {@code kernels()} says which
-     * arrows each tested Linux kernel was seen to take.
-     */
-    private final Flowcharts charts;
+    /** Has all traces, and says which arrows each tested Linux kernel was seen to take. */
+    private final RecordedArrows recorded;
 
     /** A diagram, with the lines of its introduction and of its source in the Mermaid language. */
     record DiagramView(Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
@@ -63,22 +57,22 @@ final class DiagramPages {
      */
     record OperationView(RuleView rule, ArrowTrace trace, String tracePage, List<String> steps, String seen) {}
 
-    DiagramPages(SitePages pages, RulePages rulePages, Flowcharts charts) {
+    DiagramPages(SitePages pages, RulePages rulePages, RecordedArrows recorded) {
         this.pages = pages;
         this.rulePages = rulePages;
-        this.charts = charts;
+        this.recorded = recorded;
     }
 
     /** Adds a page for each arrow of a diagram. */
     DiagramView addDiagram(Diagram diagram) {
-        DiagramView view = new DiagramView(
-                diagram,
-                diagram.introduction().lines().toList(),
-                charts.mermaid(diagram).lines().toList(),
-                charts.traces().arrows(diagram).stream()
-                        .map(this::addArrowTraces)
-                        .toList());
-        for (ArrowView arrowView : view.arrows()) {
+        List<ArrowView> arrowViews = new ArrayList<>();
+        for (Arrow arrow : recorded.traces().arrows(diagram)) {
+            arrowViews.add(addOperationsOf(arrow));
+        }
+        List<String> introduction = diagram.introduction().lines().toList();
+        List<String> mermaid = new Flowcharts(recorded).mermaid(diagram).lines().toList();
+        DiagramView view = new DiagramView(diagram, introduction, mermaid, List.copyOf(arrowViews));
+        for (ArrowView arrowView : arrowViews) {
             // The template gets the whole diagram as "view", and the page's own arrow as "shown".
             pages.addFromTemplate(
                     "arrows/" + arrowView.arrow().id() + ".html",
@@ -90,23 +84,24 @@ final class DiagramPages {
     }
 
     /** Adds the pages of each operation that takes an arrow, and returns the view of the arrow. */
-    private ArrowView addArrowTraces(Arrow arrow) {
+    private ArrowView addOperationsOf(Arrow arrow) {
+        List<OperationView> operations = new ArrayList<>();
+        for (ArrowTrace trace : recorded.tracesByImportance(arrow)) {
+            operations.add(addOperation(trace));
+        }
+        return new ArrowView(arrow, recorded.releasesThatTook(arrow, Sighting.ANY), linuxCallsOf(arrow), operations);
+    }
+
+    /** For each kernel that was seen to take an arrow, the shortest sequence of system calls that made it do so. */
+    private List<LinuxCalls> linuxCallsOf(Arrow arrow) {
         List<LinuxCalls> evidence = new ArrayList<>();
-        for (SeenOnLinux linux : charts.kernels()) {
-            // A Sighting is the lookup key: an arrow and an operation. The result is the shortest sequence of system
-            // calls that made this kernel take the arrow, or null if the kernel was never seen to take it.
-            String calls = linux.programs().get(new Sighting(arrow, ANY_OPERATION));
+        for (SeenOnLinux linux : recorded.kernels()) {
+            String calls = linux.programs().get(new Sighting(arrow, Sighting.ANY));
             if (calls != null) {
                 evidence.add(new LinuxCalls(linux.kernel(), calls));
             }
         }
-        return new ArrowView(
-                arrow,
-                charts.releasesThatTook(arrow, ANY_OPERATION),
-                evidence,
-                charts.tracesByImportance(arrow).stream()
-                        .map(this::addOperation)
-                        .toList());
+        return evidence;
     }
 
     /** Adds the two pages for one operation that takes an arrow: its trace, and its source code. */
@@ -114,28 +109,19 @@ final class DiagramPages {
         Arrow arrow = trace.arrow();
         String name = trace.operation().name();
         String page = "traces/" + arrow.id() + "-" + name + ".html";
-        addTrace(
-                page,
-                arrow.diagram().title() + ": " + arrow.label() + ", by " + name,
-                PassingRun.of(trace.preset(), trace.steps()),
-                arrow.diagram());
+        String title = arrow.diagram().title() + ": " + arrow.label() + ", by " + name;
+        addTrace(page, title, PassingRun.of(trace.preset(), trace.steps()), arrow.diagram());
         List<String> steps =
                 trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
-        return new OperationView(
-                rulePages.addRuleOnce(trace.operation()), trace, page, steps, charts.releasesThatTook(arrow, name));
+        RuleView rule = rulePages.addRuleOnce(trace.operation());
+        return new OperationView(rule, trace, page, steps, recorded.releasesThatTook(arrow, name));
     }
 
     /** Adds the page of a run. Each step is annotated with the arrows that it takes in the diagram. */
     void addTrace(String page, String title, PassingRun run, Diagram diagram) {
         Map<Integer, String> remarks = new TreeMap<>();
         for (int step = 1; step <= run.steps().size(); step++) {
-            // A projection is the state of the model, reduced to the states that the diagrams show.
-            Projection before = Projection.of(run.recording(), step - 1);
-            Projection after = Projection.of(run.recording(), step);
-            String arrows = before.arrowsTo(after).stream()
-                    .filter(arrow -> arrow.diagram() == diagram)
-                    .map(Arrow::label)
-                    .collect(Collectors.joining("; "));
+            String arrows = arrowsTakenBy(run, step, diagram);
             if (!arrows.isEmpty()) {
                 remarks.put(step, diagram.title() + ": " + arrows);
             }
@@ -143,25 +129,36 @@ final class DiagramPages {
         pages.addHtml(page, run.html(title, remarks));
     }
 
+    /** The labels of the diagram's arrows that one step of a run takes; empty if it takes none. */
+    private static String arrowsTakenBy(PassingRun run, int step, Diagram diagram) {
+        // A projection is the state of the model, reduced to the states that the diagrams show.
+        Projection before = Projection.of(run.recording(), step - 1);
+        Projection after = Projection.of(run.recording(), step);
+        return before.arrowsTo(after).stream()
+                .filter(arrow -> arrow.diagram() == diagram)
+                .map(Arrow::label)
+                .collect(Collectors.joining("; "));
+    }
+
     /** Builds the table that says, for each diagram, how many of its arrows each Linux release was seen to take. */
     SpecTable seenOnLinuxTable() {
         List<String> headings = new ArrayList<>(List.of("diagram", "arrows"));
-        charts.kernels().forEach(kernel -> headings.add("seen on " + kernel.release()));
+        recorded.kernels().forEach(kernel -> headings.add("seen on " + kernel.release()));
         List<List<String>> rows = new ArrayList<>();
         for (Diagram diagram : Diagram.values()) {
-            List<Arrow> arrows = charts.traces().arrows(diagram);
+            List<Arrow> arrows = recorded.traces().arrows(diagram);
             List<String> row = new ArrayList<>(List.of(diagram.title(), String.valueOf(arrows.size())));
-            for (SeenOnLinux kernel : charts.kernels()) {
-                long seen = arrows.stream()
-                        .filter(arrow ->
-                                charts.kernelsThatTook(arrow, ANY_OPERATION).contains(kernel))
-                        .count();
-                // whyNotCompared() gives a reason only for a diagram that is never compared with real kernels.
-                boolean isComparedWithLinux = diagram.whyNotCompared().isEmpty();
-                row.add(isComparedWithLinux ? String.valueOf(seen) : "not compared");
+            for (SeenOnLinux kernel : recorded.kernels()) {
+                row.add(recorded.hasLinuxData(diagram) ? String.valueOf(countSeenOn(kernel, arrows)) : "not compared");
             }
             rows.add(row);
         }
         return new SpecTable(headings, rows);
+    }
+
+    private long countSeenOn(SeenOnLinux kernel, List<Arrow> arrows) {
+        return arrows.stream()
+                .filter(arrow -> recorded.kernelsThatTook(arrow, Sighting.ANY).contains(kernel))
+                .count();
     }
 }

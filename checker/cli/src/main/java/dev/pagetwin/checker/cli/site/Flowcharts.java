@@ -3,13 +3,10 @@ package dev.pagetwin.checker.cli.site;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.ArrowTrace;
-import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.checker.model.report.diagram.Diagram;
 import dev.pagetwin.checker.model.report.diagram.DiagramState;
-import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.spec.op.catalog.OpKind;
-import dev.pagetwin.spec.preset.Preset;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -20,71 +17,32 @@ import java.util.stream.Stream;
  * Writes the specification's state diagrams in the Mermaid language, for the web site and the manual.
  *
  * <p>A diagram shows the states of one object, such as a PTE or a swap slot. An arrow is a change from one state to
- * another, and is labelled with the operations that cause it. A run <em>takes</em> an arrow if it makes that change. A
- * <em>trace</em> is a shortest run in which one particular operation takes the arrow.
- *
- * @param traces a trace for each arrow and each operation that causes it
- * @param kernels for each tested Linux kernel, the arrows that it was seen to take; may be empty
+ * another, and is labelled with the operations that cause it.
  */
-public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
+final class Flowcharts {
     /** More names than this on an arrow make a diagram hard to read. */
     private static final int NAMES_ON_ARROW = 2;
 
-    /**
-     * The real kernels that were seen to take an arrow through an operation. {@link Sighting#ANY} matches any
-     * operation.
-     */
-    List<SeenOnLinux> kernelsThatTook(Arrow arrow, String operation) {
-        Sighting sighting = new Sighting(arrow, operation);
-        // programs() has an entry for each pair of arrow and operation that was seen on the kernel.
-        return kernels.stream()
-                .filter(kernel -> kernel.programs().containsKey(sighting))
-                .toList();
-    }
+    private final RecordedArrows recorded;
 
-    /** The releases of {@link #kernelsThatTook}, such as "6.12, 7.3"; empty if there are none. */
-    String releasesThatTook(Arrow arrow, String operation) {
-        return kernelsThatTook(arrow, operation).stream()
-                .map(SeenOnLinux::release)
-                .collect(Collectors.joining(", "));
+    Flowcharts(RecordedArrows recorded) {
+        this.recorded = recorded;
     }
 
     /**
-     * The traces of an arrow, the most important first. The sort keys are these, and false sorts before true:
-     * <ol>
-     *   <li>whether the trace needs SPARC ADI (memory tagging on SPARC);
-     *   <li>whether its operation is outside the basic set {@link Preset#CORE}: private memory, swap and fork;
-     *   <li>whether no real kernel was seen to take the arrow by that operation;
-     *   <li>the number of steps.
-     * </ol>
+     * Returns a diagram in the Mermaid language. If the diagram has been compared with real kernels, an arrow that was
+     * seen on none of them is dotted.
      */
-    List<ArrowTrace> tracesByImportance(Arrow arrow) {
-        return traces.tracesOf(arrow).stream()
-                .sorted(Comparator.comparing(ArrowTrace::isSparcAdi)
-                        .thenComparing(
-                                trace -> !Preset.CORE.contains(trace.operation().path()))
-                        .thenComparing(trace ->
-                                kernelsThatTook(arrow, trace.operation().name()).isEmpty())
-                        .thenComparingInt(trace -> trace.steps().size()))
-                .toList();
-    }
-
-    /**
-     * Returns a diagram in the Mermaid language. If the diagram has been compared with real kernels, an arrow that no
-     * kernel was seen to take is dotted.
-     */
-    public String mermaid(Diagram diagram) {
+    String mermaid(Diagram diagram) {
         StringBuilder text = new StringBuilder("flowchart LR\n");
         for (DiagramState state : diagram.states()) {
             text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
         }
-        for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
-            boolean isComparedWithLinux =
-                    !kernels.isEmpty() && diagram.whyNotCompared().isEmpty();
-            boolean dotted =
-                    isComparedWithLinux && kernelsThatTook(arrow, Sighting.ANY).isEmpty();
+        for (Arrow arrow : inDrawingOrder(recorded.traces().arrows(diagram))) {
+            boolean dotted = recorded.hasLinuxData(diagram) && !recorded.wasSeenOnLinux(arrow, Sighting.ANY);
+            String label = arrow.diagram() == Diagram.OVERVIEW ? functionsLabel(arrow) : operationsLabel(arrow);
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
-            text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
+            text.append("|\"" + label + "\"| " + arrow.to().id() + "\n");
         }
         return text.toString();
     }
@@ -104,29 +62,35 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
                 .toList();
     }
 
-    /** The text on an arrow: its most important operations, and "+N" for the number of others. */
-    private String label(Arrow arrow) {
-        List<ArrowTrace> ranked = tracesByImportance(arrow);
-        if (arrow.diagram() == Diagram.OVERVIEW) {
-            // The overview is the first diagram on the site, where the reader does not know the model's operations yet.
-            // So it names their Linux functions instead. If kernels were tested, it names only operations seen on them.
-            return ranked.stream()
-                    .filter(trace -> !trace.isSparcAdi())
-                    .map(ArrowTrace::operation)
-                    .filter(operation -> kernels.isEmpty()
-                            || !kernelsThatTook(arrow, operation.name()).isEmpty())
-                    .map(OpKind::kernelFunction)
-                    .distinct()
-                    .limit(NAMES_ON_ARROW)
-                    .collect(Collectors.joining("<br>"));
-        }
-        List<String> names = ranked.stream()
-                .filter(trace -> !trace.isSparcAdi())
+    /** The usual text on an arrow: its most important operations, and "+N" for the number of others. */
+    private String operationsLabel(Arrow arrow) {
+        List<String> names = operationsToName(arrow)
                 .limit(NAMES_ON_ARROW)
-                .map(trace -> trace.operation().name())
+                .map(OpKind::name)
                 .toList();
-        int more = ranked.size() - names.size();
+        int more = recorded.tracesByImportance(arrow).size() - names.size();
         return String.join("<br>", names) + (more == 0 ? "" : " +" + more);
+    }
+
+    /**
+     * The text on an arrow of the overview. That is the first diagram on the site, where the reader does not know the
+     * model's operations yet, so it names their Linux functions instead. If kernels were tested, it names only
+     * operations that were seen on them.
+     */
+    private String functionsLabel(Arrow arrow) {
+        return operationsToName(arrow)
+                .filter(operation -> recorded.kernels().isEmpty() || recorded.wasSeenOnLinux(arrow, operation.name()))
+                .map(OpKind::kernelFunction)
+                .distinct()
+                .limit(NAMES_ON_ARROW)
+                .collect(Collectors.joining("<br>"));
+    }
+
+    /** The operations that cause an arrow, the most important first. Those that need SPARC's tags are left out. */
+    private Stream<OpKind> operationsToName(Arrow arrow) {
+        return recorded.tracesByImportance(arrow).stream()
+                .filter(trace -> !trace.isSparcAdi())
+                .map(ArrowTrace::operation);
     }
 
     /** Mermaid's JavaScript, which draws the diagrams in the browser, preceded by its licence. */

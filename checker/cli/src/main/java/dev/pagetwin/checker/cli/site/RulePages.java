@@ -22,7 +22,7 @@ final class RulePages {
     private final SitePages pages;
 
     /** Holds the site's state diagrams. An arrow in a diagram is a change of state, which some operations cause. */
-    private final Flowcharts charts;
+    private final RecordedArrows recorded;
 
     /** The operations whose pages have been added. */
     private final Map<OpKind, RuleView> rules = new HashMap<>();
@@ -37,14 +37,14 @@ final class RulePages {
      * @param file the name of the operation's source file, without {@code .java}
      * @param spans the code, cut into pieces for syntax highlighting and links
      */
-    record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
+    record RuleView(String name, String function, String comment, String file, List<CodeHighlighter.Span> spans) {}
 
     /** A chapter of the specification: the package with the operations on one subject, such as swap. */
     record ChapterView(String name, List<RuleView> rules) {}
 
-    RulePages(SitePages pages, Flowcharts charts) {
+    RulePages(SitePages pages, RecordedArrows recorded) {
         this.pages = pages;
-        this.charts = charts;
+        this.recorded = recorded;
     }
 
     /** Adds the rule pages of all operations in a chapter. */
@@ -72,9 +72,9 @@ final class RulePages {
                 operation.kernelFunction(),
                 source.comment(),
                 source.file(),
-                RuleSource.highlight(source.file(), source.code()));
+                CodeHighlighter.highlight(source.file(), source.code()));
         // There is one recorded run (a trace) for each pair of an arrow and an operation that causes it.
-        List<Arrow> arrows = charts.traces().all().stream()
+        List<Arrow> arrows = recorded.traces().all().stream()
                 .filter(trace -> trace.operation() == operation)
                 .map(ArrowTrace::arrow)
                 .toList();
@@ -97,7 +97,7 @@ final class RulePages {
             return;
         }
         sourceFiles.add(file);
-        List<RuleSource.Span> spans = RuleSource.highlight(file, RuleSource.fileText(file));
+        List<CodeHighlighter.Span> spans = CodeHighlighter.highlight(file, RuleSource.fileText(file));
         pages.addFromTemplate(
                 "source/" + file + ".html",
                 /* template= */ "source",

@@ -25,7 +25,8 @@ public final class SpecMarkdown {
         if (start < 0 || end < 0) {
             throw new BadInput(PAGE + ": has no place for the diagram; add " + START.strip() + " and " + END.strip());
         }
-        String diagram = new Flowcharts(traces, LinuxFindings.allRecordings()).mermaid(Diagram.OVERVIEW);
+        RecordedArrows recorded = new RecordedArrows(traces, LinuxFindings.allRecordings());
+        String diagram = new Flowcharts(recorded).mermaid(Diagram.OVERVIEW);
         return page.substring(0, start) + START + "```mermaid\n" + diagram + "```\n" + page.substring(end);
     }
 }

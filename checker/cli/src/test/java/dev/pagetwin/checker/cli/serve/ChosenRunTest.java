@@ -31,7 +31,7 @@ class ChosenRunTest {
     private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
 
     private static ChosenRun open(Path file, String... lines) {
-        ServedModel opening = ServedModel.openFile(file, null, Compare.STATE);
+        ServedModel opening = ServedModelLoader.openFile(file, null, Compare.STATE);
         ChosenRun run = new ChosenRun(opening, opening.compare());
         opening.initialSteps().forEach(run::take);
         Stream.of(lines).forEach(line -> run.takeTypedLine(line, ""));
@@ -39,7 +39,7 @@ class ChosenRunTest {
     }
 
     private static ChosenRun before(String bug, int lastSteps) {
-        ServedModel opening = ServedModel.openFile(Path.of(bug), null, Compare.STATE);
+        ServedModel opening = ServedModelLoader.openFile(Path.of(bug), null, Compare.STATE);
         ChosenRun run = new ChosenRun(opening, opening.compare());
         opening.initialSteps()
                 .subList(0, opening.initialSteps().size() - lastSteps)
@@ -78,7 +78,7 @@ class ChosenRunTest {
         for (OpKind kind : Ops.KINDS) {
             Op op = kind.make(
                     kind.args().stream().map(arg -> arg.domain(bounds).get(0)).toList());
-            assertThat(NextSteps.actorOf(op)).isNotEmpty();
+            assertThat(StepActors.ofStep(op)).isNotEmpty();
         }
     }
 

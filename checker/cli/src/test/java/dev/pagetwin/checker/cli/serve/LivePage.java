@@ -25,7 +25,7 @@ public final class LivePage {
 
     /** Whether the page of a file says that its run fails, at a step or in the cleanup. */
     public static boolean showsFailure(Path file, Design design, Compare compare) {
-        return showsFailure(ServedModel.openFile(file, design, compare));
+        return showsFailure(ServedModelLoader.openFile(file, design, compare));
     }
 
     public static boolean showsFailure(ServedModel opening) {

@@ -48,7 +48,7 @@ class ServeInBrowserTest {
     }
 
     private void open(Path file) throws InterruptedException {
-        server = StepServer.start(ServedModel.openFile(file, null, Compare.STATE));
+        server = StepServer.start(ServedModelLoader.openFile(file, null, Compare.STATE));
         browser.open(server.address());
         awaitIdle();
     }

@@ -48,7 +48,8 @@ class StepServerTest {
     @BeforeAll
     static void start() throws DesignException {
         Design design = UserDesign.load(Throwing.class.getName(), List.of());
-        server = StepServer.start(ServedModel.openFile(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT));
+        server = StepServer.start(
+                ServedModelLoader.openFile(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT));
         address = URI.create(server.address());
     }
 

@@ -52,7 +52,7 @@ public final class Directories {
                 work.fill(temporary);
                 // A temporary directory is owner-only, so give it the permissions of its parent.
                 Files.setPosixFilePermissions(temporary, Files.getPosixFilePermissions(parent));
-                discard(directory);
+                moveAwayAndDelete(directory);
                 Files.move(temporary, directory, StandardCopyOption.ATOMIC_MOVE);
             } finally {
                 // After a successful move there is nothing left to delete.
@@ -69,7 +69,7 @@ public final class Directories {
      * Deletes a directory. It is first moved away, so that an interruption cannot leave a half-deleted directory under
      * the original name.
      */
-    private static void discard(Path directory) throws IOException {
+    private static void moveAwayAndDelete(Path directory) throws IOException {
         if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             Path trash = Files.createTempDirectory(parent(directory), UNFINISHED_PREFIX);
             Files.move(directory, trash.resolve("old"));

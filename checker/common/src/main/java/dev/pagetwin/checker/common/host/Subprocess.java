@@ -101,8 +101,8 @@ public final class Subprocess {
             Path out = Files.createTempFile(scratch, "out", /* suffix= */ null);
             Path err = Files.createTempFile(scratch, "err", /* suffix= */ null);
             try {
-                int code = run(out, err, limit);
-                return new Result(code, text(out), text(err));
+                int code = runWithOutputTo(out, err, limit);
+                return new Result(code, readText(out), readText(err));
             } finally {
                 Files.deleteIfExists(out);
                 Files.deleteIfExists(err);
@@ -112,7 +112,7 @@ public final class Subprocess {
         }
     }
 
-    private int run(Path out, Path err, Duration limit) throws IOException {
+    private int runWithOutputTo(Path out, Path err, Duration limit) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command));
         builder.environment().putAll(environment);
         if (directory != null) {
@@ -146,7 +146,7 @@ public final class Subprocess {
         }
     }
 
-    private static String text(Path file) {
+    private static String readText(Path file) {
         try {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         } catch (IOException e) {

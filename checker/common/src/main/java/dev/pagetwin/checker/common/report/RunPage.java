@@ -55,7 +55,7 @@ public record RunPage(
             for (TestResult test : tests) {
                 OutcomeRows table = test.outcomes();
                 if (table != null) {
-                    sections.add(of(test.name(), table));
+                    sections.add(ofLitmusTest(test.name(), table));
                 }
             }
             return sections;
@@ -66,80 +66,45 @@ public record RunPage(
          * the set of values that one run observed. There is a row for each outcome, and a column for each design or
          * kernel that was tested. A cell counts the runs that had the outcome.
          */
-        private static Section of(String title, OutcomeRows table) {
+        private static Section ofLitmusTest(String title, OutcomeRows table) {
             List<String> head = new ArrayList<>(List.of("outcome"));
-            table.columns().forEach(column -> head.add(">" + column));
+            table.columns().forEach(column -> head.add(SectionVariables.NUMERIC + column));
             List<List<String>> rows = table.rows().stream()
                     .map(row -> Stream.concat(Stream.of(row.text()), row.counts().stream())
                             .toList())
                     .toList();
-            // The observed values that are the same in all outcomes go into the note, and not into the rows.
-            StringJoiner always = new StringJoiner(" ", "In every outcome: ", "").setEmptyValue("");
-            table.always().forEach((name, value) -> always.add(name + "=" + value));
-            return new Section(title, always.toString(), /* plot= */ "", head, rows);
+            return new Section(title, describeConstantValues(table), /* plot= */ "", head, rows);
         }
-    }
 
-    /** Converts sections to the variables that the shared Mustache template {@code sections} reads. */
-    public static List<Map<String, Object>> templateVariables(List<Section> sections) {
-        List<Map<String, Object>> parts = new ArrayList<>();
-        for (Section section : sections) {
-            parts.add(sectionVariables(section, parts.size()));
+        /** The note on the values that are the same in all outcomes, which the rows leave out; empty if none are. */
+        private static String describeConstantValues(OutcomeRows table) {
+            StringJoiner values = new StringJoiner(" ");
+            table.always().forEach((name, value) -> values.add(name + "=" + value));
+            return table.always().isEmpty() ? "" : "In every outcome: " + values;
         }
-        return parts;
     }
 
     /** Renders the HTML. */
     public String html() {
-        Map<String, Object> model = new HashMap<>();
-        model.put("title", "pagetwin " + command + ": " + lastLine.verdict());
-        model.put("command", command);
-        model.put("verdict", lastLine.text());
-        boolean good = lastLine.verdict() == Verdict.PASS;
-        boolean inconclusive = lastLine.verdict() == Verdict.INCONCLUSIVE;
-        if (good) {
-            model.put("sign", "✓");
-            model.put("style-of-verdict", "good");
+        Map<String, Object> variables = new HashMap<>();
+        variables.put("title", "pagetwin " + command + ": " + lastLine.verdict());
+        variables.put("command", command);
+        variables.put("verdict", lastLine.text());
+        if (lastLine.verdict() == Verdict.PASS) {
+            variables.put("sign", "✓");
+            variables.put("style-of-verdict", "good");
+        } else if (lastLine.verdict() == Verdict.INCONCLUSIVE) {
+            variables.put("sign", "?");
+            variables.put("style-of-verdict", "unsure");
         } else {
-            model.put("sign", inconclusive ? "?" : "✗");
-            model.put("style-of-verdict", inconclusive ? "unsure" : "bad");
+            variables.put("sign", "✗");
+            variables.put("style-of-verdict", "bad");
         }
-        model.put("notes", notes);
-        model.put("found", found);
-        model.put("sections", templateVariables(sections));
-        model.put("data", Templates.jsonForScript(document));
-        return Templates.page(RunPage.class, "run", model, /* script= */ "");
-    }
-
-    /** The template variables of one section: its texts, its table headings, and a list of cells for each row. */
-    private static Map<String, Object> sectionVariables(Section section, int number) {
-        List<Boolean> isNumericColumn =
-                section.head().stream().map(name -> name.startsWith(">")).toList();
-        List<Map<String, Object>> rows = new ArrayList<>();
-        for (List<String> row : section.rows()) {
-            List<Map<String, Object>> cells = new ArrayList<>();
-            for (int i = 0; i < row.size(); i++) {
-                // The first cell of a row is never split into lines.
-                boolean isMultiLine = i > 0 && row.get(i).contains("\n");
-                cells.add(Map.ofEntries(
-                        Map.entry("text", isMultiLine ? "" : row.get(i)),
-                        Map.entry("lines", isMultiLine ? row.get(i).lines().toList() : List.of()),
-                        Map.entry("num", isNumericColumn.get(i)),
-                        Map.entry("first", i == 0)));
-            }
-            rows.add(Map.of("cells", cells));
-        }
-        List<Map<String, Object>> head = section.head().stream()
-                .map(name -> Map.<String, Object>of("text", name.replaceFirst("^>", ""), "num", name.startsWith(">")))
-                .toList();
-        return Map.ofEntries(
-                Map.entry("id", "part-" + number),
-                Map.entry("title", section.title()),
-                Map.entry("note", section.note()),
-                Map.entry("plot", section.plot()),
-                Map.entry("head", head),
-                Map.entry("rows", rows),
-                Map.entry("table", !rows.isEmpty()));
+        variables.put("notes", notes);
+        variables.put("found", found);
+        variables.put("sections", SectionVariables.of(sections));
+        variables.put("data", Templates.jsonForScript(document));
+        return Templates.page(RunPage.class, "run", variables, /* script= */ "");
     }
 
     /**

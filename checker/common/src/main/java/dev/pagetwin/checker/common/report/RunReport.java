@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.common.report;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -16,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Formats the result of a run as text, JSON or HTML. A failure is either "known" or "new". A known failure is expected,
@@ -25,18 +23,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param command the command that ran, such as "check"
  */
 public record RunReport(String command, RunResult result) {
-    /** How many tests of one sort the short report shows. One bug usually fails many tests in the same way. */
-    private static final int FAILURES_SHOWN = 3;
+    /** The limit for each list of tests in the short report. One bug usually fails many tests in the same way. */
+    private static final int MAX_TESTS_SHOWN = 3;
 
     /** The long text report: every test, and then what was tested. If {@code quiet}, only the new failures. */
     public List<String> listing(Colours colours, boolean quiet) {
         List<String> lines = new ArrayList<>();
-        result.tests().stream()
-                .filter(test -> !quiet || test.isNewFailure())
-                .forEach(test -> lines.addAll(testLines(test, colours)));
+        for (TestResult test : result.tests()) {
+            if (!quiet || test.isNewFailure()) {
+                lines.addAll(testLines(test, colours));
+            }
+        }
         if (!quiet) {
-            List<String> whatWasTested = result.summary();
-            lines.addAll(whatWasTested);
+            lines.addAll(whatWasTested());
         }
         return lines;
     }
@@ -55,12 +54,15 @@ public record RunReport(String command, RunResult result) {
         if (result.verdict() == Verdict.INCONCLUSIVE) {
             result.tests().stream()
                     .filter(test -> test.isInconclusive() && !test.detail().isEmpty())
-                    .limit(FAILURES_SHOWN)
+                    .limit(MAX_TESTS_SHOWN)
                     .forEach(test -> addParagraph(lines, testLines(test, colours)));
         }
-        List<String> whatWasTested = result.summary();
-        addParagraph(lines, whatWasTested);
+        addParagraph(lines, whatWasTested());
         return List.copyOf(lines);
+    }
+
+    private List<String> whatWasTested() {
+        return result.summary();
     }
 
     private void addNewFailures(List<String> lines, Colours colours) {
@@ -73,11 +75,11 @@ public record RunReport(String command, RunResult result) {
             if (!hasCounterexample) {
                 withoutCounterexample++;
             }
-            if (hasCounterexample || withoutCounterexample <= FAILURES_SHOWN) {
+            if (hasCounterexample || withoutCounterexample <= MAX_TESTS_SHOWN) {
                 addParagraph(lines, testLines(test, colours));
             }
         }
-        int omitted = withoutCounterexample - FAILURES_SHOWN;
+        int omitted = withoutCounterexample - MAX_TESTS_SHOWN;
         if (omitted > 0) {
             String whereToLook =
                     result.hasCompleteReport() ? " in the complete report" : "; --json lists every failure";
@@ -107,70 +109,7 @@ public record RunReport(String command, RunResult result) {
 
     /** The JSON report, as a record whose components are the JSON members. */
     public Record json() {
-        Record extraMembers = result.json();
-        return new Document(
-                command,
-                Output.lowerCaseName(result.verdict()),
-                result.lastLine(),
-                result.tests().stream().map(TestJson::of).toList(),
-                extraMembers == null ? result.summary() : null,
-                extraMembers);
-    }
-
-    /**
-     * The top-level JSON object.
-     *
-     * @param because the last line of the text report
-     * @param summary the lines that say what was tested; null if {@code target} is present
-     * @param target extra members that depend on the kind of code under test, such as a Java class or a kernel
-     */
-    private record Document(
-            String command,
-            String verdict,
-            String because,
-            List<TestJson> tests,
-            @Json.OmitNull @Nullable List<String> summary,
-            @Json.Inline @Nullable Record target) {}
-
-    private record TestJson(
-            String name,
-            String verdict,
-            String message,
-            @Json.OmitNull @Nullable OutcomeRows outcomes,
-            @Json.OmitNull @Nullable String detail,
-            @Json.Inline @Nullable FailureJson failure) {
-        static TestJson of(TestResult test) {
-            // For a failure, FailureJson holds the detail instead.
-            boolean includesDetail = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
-            return new TestJson(
-                    test.name(),
-                    Output.lowerCaseName(test.verdict()),
-                    test.message(),
-                    test.outcomes(),
-                    includesDetail ? test.detail() : null,
-                    test.verdict() == Verdict.FAIL ? FailureJson.of(test) : null);
-        }
-    }
-
-    /**
-     * The JSON members that only a failed test has.
-     *
-     * @param signature a text that identifies the failure across runs
-     * @param counterexample the name of the counterexample's file, or null if no file was written
-     */
-    private record FailureJson(
-            String signature,
-            boolean known,
-            String detail,
-            @Nullable String counterexample) {
-        static FailureJson of(TestResult test) {
-            Path file = test.counterexample();
-            return new FailureJson(
-                    test.signature(),
-                    test.isKnownFailure(),
-                    test.detail(),
-                    file == null ? null : String.valueOf(file.getFileName()));
-        }
+        return RunJson.of(command, result);
     }
 
     /** Writes {@code index.html} to the directory, and also each test's HTML page and counterexample, if any. */
@@ -204,17 +143,19 @@ public record RunReport(String command, RunResult result) {
     /** The HTML of {@code index.html}. The default is a table of the tests, but a result may bring its own renderer. */
     private String indexHtml() {
         Function<VerdictLine, String> customRenderer = result.html();
-        if (customRenderer != null) {
-            return customRenderer.apply(result.verdictLine());
+        return customRenderer == null ? defaultIndexHtml() : customRenderer.apply(result.verdictLine());
+    }
+
+    private String defaultIndexHtml() {
+        List<List<String>> rows = new ArrayList<>();
+        for (TestResult test : result.tests()) {
+            boolean hasOwnPage = test.html() != null;
+            rows.add(List.of(test.name(), test.text(), hasOwnPage ? "see " + pageFileName(test) : test.detail()));
         }
-        List<List<String>> rows = result.tests().stream()
-                .map(test -> List.of(
-                        test.name(), test.text(), test.html() == null ? test.detail() : "see " + pageFileName(test)))
-                .toList();
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
         sections.add(new RunPage.Section(
                 "Tests", /* note= */ "", /* plot= */ "", List.of("test", "result", "detail"), rows));
-        return new RunPage(command, result.verdictLine(), result.summary(), /* found= */ List.of(), sections, json())
+        return new RunPage(command, result.verdictLine(), whatWasTested(), /* found= */ List.of(), sections, json())
                 .html();
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.report;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
+import dev.pagetwin.checker.common.report.SectionVariables;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -82,7 +83,7 @@ public record PatchPage(
         model.put("others", collapsed);
         model.put("otherCount", collapsed.size());
         model.put("header", header);
-        model.put("sections", RunPage.templateVariables(tables));
+        model.put("sections", SectionVariables.of(tables));
         model.put("changes", changes.stream().map(PatchPage::testEntry).toList());
         model.put("changeCount", changes.size());
         model.put("summary", summary);

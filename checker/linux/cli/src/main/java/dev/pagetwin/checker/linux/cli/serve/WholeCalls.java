@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.cli.serve;
 import dev.pagetwin.checker.cli.serve.Moves;
 import dev.pagetwin.checker.cli.serve.SelectedPage;
 import dev.pagetwin.checker.cli.serve.ServedModel;
+import dev.pagetwin.checker.cli.serve.ServedModelLoader;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -44,7 +45,7 @@ public final class WholeCalls implements Moves {
      */
     public static ServedModel opening(@Nullable Path file, @Nullable Design chosenDesign, Compare compare) {
         if (file == null || !file.toString().endsWith(Litmus.EXTENSION)) {
-            return ServedModel.openFile(file, chosenDesign, compare).withMoves(new WholeCalls());
+            return ServedModelLoader.openFile(file, chosenDesign, compare).withMoves(new WholeCalls());
         }
         Design design = chosenDesign == null ? Designs.reference() : chosenDesign;
         Litmus test = LitmusFiles.read(CexFiles.resolveArgument(file)).forPageSize(DesignColumn.PAGE_SIZE);
@@ -54,7 +55,7 @@ public final class WholeCalls implements Moves {
         Litmus.Case shownCase = firstCase.withProgram(firstCase.programWithoutFinalReads());
         // Turn the calls into the steps of one run, preferably a run that fails.
         SizedRun run = new CaseRunner(design, compare).example(test, shownCase);
-        return ServedModel.openRun(run, design, compare).withMoves(new WholeCalls());
+        return ServedModelLoader.openRun(run, design, compare).withMoves(new WholeCalls());
     }
 
     @Override

@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.CexJson;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.FailureSentence;
+import dev.pagetwin.checker.model.report.Itf;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.html.CexPage;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Run;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Displays a counterexample, which is a list of steps that ends in a failure, for the command {@code show}.
+ *
+ * <p>A counterexample does not hold the state after each step. To show those states, this class replays the steps on
+ * the <em>design</em>, which is the implementation under test. If that design is not available, for example because it
+ * is another user's class, pagetwin's own implementation (the <em>reference</em>) stands in for it.
+ */
+final class CexShow {
+    private final ShowOutput output;
+    private final CexFile file;
+    private final Counterexample cex;
+
+    /** Null if the design is not available. */
+    private final @Nullable Design design;
+
+    CexShow(ShowOutput output, CexFile file, @Nullable Design design) {
+        this.output = output;
+        this.file = file;
+        this.cex = file.counterexample();
+        this.design = design;
+    }
+
+    /** Writes the requested files, or prints the counterexample. The HTML page quotes {@code replayCommand}. */
+    void show(String replayCommand) {
+        if (output.itf() != null) {
+            CexFiles.rejectIfProblem(file, ReplayCost.tooLargeToExport(cex));
+        }
+        RecordedRun recording = replay();
+        output.writeIfRequested(
+                output.html(),
+                () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
+        output.writeIfRequested(output.itf(), () -> Json.text(Itf.of(cex, withAllStates(recording))) + "\n");
+        if (output.json()) {
+            output.command().printJson(CexJson.of(cex));
+        } else if (!output.writesFiles()) {
+            printText(recording);
+        }
+    }
+
+    /** Replays the steps, and records the states. */
+    private RecordedRun replay() {
+        if (design == null) {
+            return FailureResults.recordOnReference(cex);
+        }
+        RecordedRun recording = RecordedRun.of(cex, design);
+        // Run the steps again, so that the user sees what the design itself prints.
+        Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
+        return recording;
+    }
+
+    /** Returns a recording that starts at boot. The given recording may hold only the end of a long run. */
+    private RecordedRun withAllStates(RecordedRun recording) {
+        if (recording.firstStep() == 0) {
+            return recording;
+        }
+        if (design != null) {
+            return RecordedRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+        }
+        // Take the states from the reference, and the failure (the divergence) from the file.
+        return RecordedRun.of(cex.bounds(), Designs.reference(), cex.compare(), cex.ops())
+                .withDivergence(cex.divergence());
+    }
+
+    private void printText(RecordedRun recording) {
+        Command command = output.command();
+        if (command.isQuiet()) {
+            command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(cex)));
+            return;
+        }
+        command.print(CexText.lines(cex, recording, command.colours()));
+        if (design == null) {
+            command.out().println();
+            command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
+        }
+    }
+}
