@@ -8,7 +8,6 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
@@ -32,7 +31,7 @@ import java.util.Set;
  *
  * <ol>
  *   <li>Offer the next PTEs to a <em>fast path</em>. The fast path handles a <em>run</em>, as many consecutive PTEs as
- *       it can treat alike, and returns their number. This is called <em>batching</em>.
+ *       it can treat alike, and returns their number.
  *   <li>If that number is 0, handle one PTE with single steps.
  * </ol>
  *
@@ -56,6 +55,8 @@ public final class Bulk {
      */
     private final Core k;
 
+    private final FastPathPermission fastPaths;
+
     // The fast paths.
     private final MapRuns mapRuns;
     private final ChangeRuns changeRuns;
@@ -63,27 +64,17 @@ public final class Bulk {
     private final SwapOutRuns swapOutRuns;
     private final SwapInRuns swapInRuns;
 
-    /**
-     * Whether the fast paths are valid for this kernel. They imitate the standard steps, so they are not valid if a
-     * step was replaced by a variant, such as a deliberate bug. Nor do they support dynamic tag storage, where the
-     * kernel must reserve memory for a page's tags.
-     */
-    private final boolean kernelAllowsBatching;
+    private final RangeSwapOut rangeSwapOut;
+    private final RangeSwapIn rangeSwapIn;
 
     /** Scratch space for the tags of one page. */
     private final byte[] packedTags;
-
-    /**
-     * Where the search for a free resource resumes: a swap slot during {@link #swapOut}, and a page frame during {@link
-     * #swapIn} and {@link #swapoff}. Each of these operations sets it first.
-     */
-    private int allocationCursor;
 
     /** @param referencePaths whether all steps are the standard ones, with none replaced by a variant */
     public Bulk(KernelPaths steps, Core k, boolean referencePaths) {
         this.steps = steps;
         this.k = k;
-        kernelAllowsBatching = referencePaths && !k.storage.isDynamic();
+        fastPaths = new FastPathPermission(k, referencePaths);
         // What the architecture's hooks promise, such as to do nothing on a zap. A fast path may skip such a hook.
         Set<Guarantee> guarantees = Guarantee.of(k.arch);
         zapRuns = new ZapRuns(k, guarantees);
@@ -91,32 +82,9 @@ public final class Bulk {
         changeRuns = new ChangeRuns(k, guarantees);
         swapOutRuns = new SwapOutRuns(k, guarantees, zapRuns);
         swapInRuns = new SwapInRuns(k, guarantees);
+        rangeSwapOut = new RangeSwapOut(steps, k, fastPaths, swapOutRuns);
+        rangeSwapIn = new RangeSwapIn(steps, k, fastPaths, swapInRuns);
         packedTags = new byte[k.geometry.tagBytes()];
-    }
-
-    /**
-     * A statistic: the number of PTEs handled so far by <em>fast loops</em>. These are the inner loops of the fast
-     * paths, which call no architecture hook.
-     */
-    public long batchedPtes() {
-        return Arrays.stream(FastLoop.values()).mapToLong(this::batchedPtes).sum();
-    }
-
-    /** The number of PTEs handled so far by this fast loop. */
-    public long batchedPtes(FastLoop loop) {
-        return mapRuns.batchedPtes(loop)
-                + changeRuns.batchedPtes(loop)
-                + zapRuns.batchedPtes(loop)
-                + swapOutRuns.batchedPtes(loop)
-                + swapInRuns.batchedPtes(loop);
-    }
-
-    /**
-     * Whether the fast paths may be used now. They report no hardware events, such as PTE writes. So they must not run
-     * while the checker has attached a listener for these events.
-     */
-    private boolean canBatch() {
-        return kernelAllowsBatching && !k.frames.hasListener();
     }
 
     // ---- system calls
@@ -124,7 +92,7 @@ public final class Bulk {
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long result = steps.fork.fork(mm, child);
-        boolean useFastPaths = canBatch();
+        boolean useFastPaths = fastPaths.isGranted();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
             int handled = useFastPaths ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
@@ -153,12 +121,12 @@ public final class Bulk {
     /** If the process is in the middle of zapping a range, zaps the rest of that range. */
     private long finishZapping(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
-            if (canBatch()) {
+            if (fastPaths.isGranted()) {
                 zapRange(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
                 // The range is empty now, so this ends the call.
                 k.zap.finishIfDone(mm);
             }
-            // Without batching, the call is still in progress. Finish it by single steps.
+            // Without the fast path, the call is still in progress. Finish it by single steps.
             while (k.calls.is(mm, CallKind.ZAPPING)) {
                 steps.zap.zap(mm);
             }
@@ -184,23 +152,13 @@ public final class Bulk {
         return first > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, first, last);
     }
 
-    /** Like {@link #nextPopulated}, for the first PTE that refers to a page: a present PTE or a migration entry. */
-    private @VpnNo int nextWithPage(int mm, int first, int last) {
-        return first > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, first, last);
-    }
-
-    /** Like {@link #nextPopulated}, for the first swap entry. */
-    private @VpnNo int nextSwapEntry(int mm, int first, int last) {
-        return first > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, first, last);
-    }
-
     /**
      * {@code mprotect}, then {@code mprotect.change-pte} until the range is done. Where a page needs tags and has none
      * yet, {@code mprotect.clear-tags} comes first.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long result = steps.mprotect.mprotect(mm, va, len, prot, mte);
-        boolean useFastPaths = canBatch();
+        boolean useFastPaths = fastPaths.isGranted();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
             @VpnNo int at = k.calls.va(mm);
             @VpnNo int last = k.calls.last(mm);
@@ -236,11 +194,11 @@ public final class Bulk {
      * beyond the new length. A VMA that shrinks in place needs only {@code mremap}, and then {@code zap} for its tail.
      *
      * @param len the old length, in pages
-     * @param size the new length, in pages
+     * @param newLen the new length, in pages
      * @param to the new address
      */
-    public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        long result = steps.mremap.mremap(mm, va, len, size, to);
+    public long mremap(int mm, @VpnNo int va, int len, int newLen, @VpnNo int to) {
+        long result = steps.mremap.mremap(mm, va, len, newLen, to);
         if (result != ResultCode.OK) {
             return result;
         }
@@ -248,9 +206,9 @@ public final class Bulk {
             // The VMA was resized in place. If it has shrunk, its tail remains to be zapped.
             return finishZapping(mm);
         }
-        boolean useFastPaths = canBatch();
+        boolean useFastPaths = fastPaths.isGranted();
         if (useFastPaths && isClearingForMove(mm)) {
-            zapDestinationAndTail(mm, va, len, size, to);
+            zapDestinationAndTail(mm, va, len, newLen, to);
             // If both ranges are now empty, the call goes on to move PTEs.
             steps.mremap.beginMovingIfCleared(mm);
         }
@@ -258,7 +216,7 @@ public final class Bulk {
             result = steps.mremap.clear(mm);
         }
         // Only the pages that fit in both the old and the new length are moved.
-        @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
+        @VpnNo int last = Ids.vpn(va + Math.min(len, newLen) - 1);
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
             @VpnNo int at = k.calls.next(mm);
             @VpnNo int destination = Ids.vpn(to + at - va);
@@ -278,14 +236,14 @@ public final class Bulk {
     }
 
     /** Zaps mremap's destination and tail, in address order. */
-    private void zapDestinationAndTail(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
+    private void zapDestinationAndTail(int mm, @VpnNo int va, int len, int newLen, @VpnNo int to) {
         // The single steps zap the lower range first. The tail is an empty range unless the mapping shrinks.
         if (to < va) {
-            zapRange(mm, to, to + size - 1, ZapReason.MUNMAP);
+            zapRange(mm, to, to + newLen - 1, ZapReason.MUNMAP);
         }
-        zapRange(mm, va + size, va + len - 1, ZapReason.MUNMAP);
+        zapRange(mm, va + newLen, va + len - 1, ZapReason.MUNMAP);
         if (to > va) {
-            zapRange(mm, to, to + size - 1, ZapReason.MUNMAP);
+            zapRange(mm, to, to + newLen - 1, ZapReason.MUNMAP);
         }
     }
 
@@ -297,7 +255,7 @@ public final class Bulk {
         if (va + len > k.geometry.vas() || firstPage + len > k.geometry.frames()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        boolean useFastPaths = canBatch();
+        boolean useFastPaths = fastPaths.isGranted();
         int populated = 0;
         while (populated < len) {
             @VpnNo int at = Ids.vpn(va + populated);
@@ -350,29 +308,37 @@ public final class Bulk {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        int granules = k.geometry.granules();
-        boolean useFastPaths = canBatch();
+        boolean useFastPaths = fastPaths.isGranted();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
-            // The first granule always takes a real step. Without batching, so do the others.
-            long result = steps.stg.stg(mm, at, /* granule= */ 0, pattern.tag(i, 0));
-            if (!useFastPaths) {
-                for (int granule = 1; granule < granules && result == ResultCode.OK; granule++) {
-                    result = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
-                }
-            }
+            long result = useFastPaths ? setPageTagsAtOnce(mm, at, pattern, i) : setPageTagsBySteps(mm, at, pattern, i);
             if (result != ResultCode.OK) {
                 return result;
             }
-            if (useFastPaths) {
-                // The first store has checked the access and dirtied the PTE. Write all tags of the page at once.
-                for (int granule = 0; granule < granules; granule++) {
-                    // Two 4-bit tags go into each byte.
-                    NibbleTags.set(packedTags, /* base= */ 0, granule, pattern.tag(i, granule));
-                }
-                k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, at)), packedTags);
-            }
         }
+        return ResultCode.OK;
+    }
+
+    private long setPageTagsBySteps(int mm, @VpnNo int va, TagPattern pattern, int pageInRange) {
+        long result = steps.stg.stg(mm, va, /* granule= */ 0, pattern.tag(pageInRange, 0));
+        for (int granule = 1; granule < k.geometry.granules() && result == ResultCode.OK; granule++) {
+            result = steps.stg.stg(mm, va, granule, pattern.tag(pageInRange, granule));
+        }
+        return result;
+    }
+
+    private long setPageTagsAtOnce(int mm, @VpnNo int va, TagPattern pattern, int pageInRange) {
+        // One real step checks the access and dirties the PTE.
+        long result = steps.stg.stg(mm, va, /* granule= */ 0, pattern.tag(pageInRange, 0));
+        if (result != ResultCode.OK) {
+            return result;
+        }
+        int granules = k.geometry.granules();
+        for (int granule = 0; granule < granules; granule++) {
+            // Two 4-bit tags go into each byte.
+            NibbleTags.set(packedTags, /* base= */ 0, granule, pattern.tag(pageInRange, granule));
+        }
+        k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, va)), packedTags);
         return ResultCode.OK;
     }
 
@@ -394,99 +360,7 @@ public final class Bulk {
      * ({@code reclaim.putback}), and the operation goes on with the next page.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
-        if (va + len > k.geometry.vas()) {
-            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
-        }
-        allocationCursor = firstSlot;
-        int last = va + len - 1;
-        @VpnNo int at = k.mms.firstWithPage(mm, va, last);
-        while (at != Ids.NO_VPN) {
-            int handled = trySwapOutRun(mm, at, last - at + 1);
-            if (handled == 0) {
-                long pte = k.mms.pte(mm, at);
-                if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
-                    swapOutPage(mm, at, PteCodec.pfn(pte));
-                }
-                handled = 1;
-            }
-            at = nextWithPage(mm, at + handled, last);
-        }
-        return ResultCode.OK;
-    }
-
-    /** Offers the PTEs from {@code va} to the fast path. Returns how many it has swapped out. */
-    private int trySwapOutRun(int mm, @VpnNo int va, int max) {
-        if (!canBatch()) {
-            return 0;
-        }
-        @SlotNo int slot = nextFreeSlot();
-        if (slot == Ids.NO_SLOT) {
-            return 0;
-        }
-        int handled = swapOutRuns.swapOutRun(mm, va, max, slot);
-        allocationCursor += handled;
-        return handled;
-    }
-
-    /**
-     * Swaps out one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
-     * steps that {@link #swapOut} lists.
-     */
-    private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
-        @SlotNo int slot = nextFreeSlot();
-        // permitsReclaim() means that no system call in progress holds a page table lock.
-        boolean canTryFastPath = slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm);
-        boolean swappedOut = canTryFastPath && swapOutRuns.swapOut(mm, va, slot);
-        if (swappedOut) {
-            return;
-        }
-        long isolateResult =
-                k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
-        if (isolateResult != ResultCode.OK) {
-            return;
-        }
-        // dupFails and FailNth can inject failures of swap_duplicate and of memory allocations. None is injected here.
-        long unmapResult = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER);
-        boolean canDrop = unmapResult == ResultCode.OK && k.frames.mapcount(pfn) == 0;
-        if (canDrop && k.frames.dirty(pfn)) {
-            canDrop = tryWriteBack(pfn);
-        }
-        if (canDrop) {
-            steps.reclaim.drop(pfn, /* busy= */ false);
-        } else {
-            steps.reclaim.putback(pfn);
-        }
-    }
-
-    /** Writes an isolated page to swap, and waits for the write. Returns whether the page can now be dropped. */
-    private boolean tryWriteBack(@PfnNo int pfn) {
-        long result = steps.reclaim.writeback(pfn, FailNth.NEVER);
-        if (result != ResultCode.OK || k.frames.isFree(pfn)) {
-            return false;
-        }
-        boolean isStillBeingWritten = k.frames.writeback(pfn);
-        if (!isStillBeingWritten) {
-            return true;
-        }
-        // The device is asynchronous, so reclaim has let go of the page. End the write, and isolate the page again.
-        steps.reclaim.endWriteback(pfn);
-        return steps.reclaim.isolate(pfn) == ResultCode.OK;
-    }
-
-    /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
-    private @SlotNo int nextFreeSlot() {
-        while (allocationCursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(allocationCursor))) {
-            allocationCursor++;
-        }
-        return allocationCursor < k.geometry.slots() ? Ids.slot(allocationCursor) : Ids.NO_SLOT;
-    }
-
-    /** Advances the cursor to a free frame and returns it, or {@link Ids#NO_PFN} if none is left. */
-    private @PfnNo int nextFreeFrame() {
-        while (allocationCursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(allocationCursor))) {
-            allocationCursor++;
-        }
-        return allocationCursor < k.geometry.frames() ? Ids.pfn(allocationCursor) : Ids.NO_PFN;
+        return rangeSwapOut.swapOut(mm, va, len, firstSlot);
     }
 
     /**
@@ -500,77 +374,7 @@ public final class Bulk {
      * </ol>
      */
     public long swapIn(int mm, @VpnNo int va, int len, @PfnNo int firstPage) {
-        if (va + len > k.geometry.vas()) {
-            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
-        }
-        allocationCursor = firstPage;
-        int last = va + len - 1;
-        @VpnNo int at = k.mms.firstSwapped(mm, va, last);
-        while (at != Ids.NO_VPN) {
-            int handled = trySwapInRun(mm, at, last - at + 1, /* fault= */ true);
-            if (handled == 0) {
-                long result = swapInPage(mm, at);
-                if (result != ResultCode.OK) {
-                    return result;
-                }
-                handled = 1;
-            }
-            at = nextSwapEntry(mm, at + handled, last);
-        }
-        return ResultCode.OK;
-    }
-
-    /**
-     * Swaps in one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
-     * steps that {@link #swapIn} lists.
-     */
-    private long swapInPage(int mm, @VpnNo int va) {
-        @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
-        if (canBatch() && swapInRuns.faultCanRead(mm, va, slot) && nextFreeFrame() != Ids.NO_PFN) {
-            swapInRuns.swapIn(mm, va, slot, nextFreeFrame(), /* fault= */ true);
-            return ResultCode.OK;
-        }
-        long result = steps.swapIn.lookup(mm, va);
-        if (result == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
-            // The lookup found no page in the swap cache.
-            result = steps.swapIn.read(mm, nextFreeFrame(), /* bypass= */ false);
-        }
-        if (result == ResultCode.OK) {
-            result = steps.swapIn.map(mm);
-        }
-        if (result == ResultCode.OK) {
-            freeSwapIfUnused(slot);
-        }
-        return result;
-    }
-
-    /**
-     * Offers the swap entries from {@code va} to the fast path. Returns how many it has swapped in.
-     *
-     * @param fault true for a page fault, false for swapoff
-     */
-    private int trySwapInRun(int mm, @VpnNo int va, int max, boolean fault) {
-        if (!canBatch()) {
-            return 0;
-        }
-        @PfnNo int frame = nextFreeFrame();
-        if (frame == Ids.NO_PFN) {
-            return 0;
-        }
-        int handled = swapInRuns.swapInRun(mm, va, max, frame, fault);
-        if (handled != 0) {
-            // The run has left no free frame below lastFrame(), so the next search can start there.
-            allocationCursor = swapInRuns.lastFrame();
-        }
-        return handled;
-    }
-
-    /** Removes the slot's page from the swap cache if no swap entry refers to the slot. */
-    private void freeSwapIfUnused(@SlotNo int slot) {
-        @PfnNo int cached = k.swap.cachedAt(slot);
-        if (cached != Ids.NO_PFN && k.swap.count(slot) == 0) {
-            steps.freeSwap.freeSwap(cached);
-        }
+        return rangeSwapIn.swapIn(mm, va, len, firstPage);
     }
 
     /**
@@ -587,69 +391,25 @@ public final class Bulk {
      * </ol>
      */
     public long swapoff(int device, @PfnNo int firstPage) {
-        long result = steps.swapoff.swapoff(device);
-        if (result != ResultCode.OK) {
-            return result;
-        }
-        allocationCursor = firstPage;
-        for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            unuseMm(mm, device);
-        }
-        // The shmem file can hold swap entries too, one at each page offset.
-        for (int offset = 0; offset < k.geometry.offsets(); offset++) {
-            @SlotNo int slot = k.cache.slot(offset);
-            if (slot != Ids.NO_SLOT && k.geometry.swapDeviceOf(slot) == device) {
-                readIntoSwapCache(slot);
-                steps.shmem.unuse(offset);
-            }
-        }
-        int firstSlotOfDevice = k.geometry.firstSlot(device);
-        // Stop as soon as no slot of the device is in use.
-        for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.inUse(device); i++) {
-            freeSwapIfUnused(Ids.slot(firstSlotOfDevice + i));
-        }
-        return steps.swapoff.finish(device);
+        return rangeSwapIn.swapoff(device, firstPage);
     }
 
-    /** {@code unuse_mm}: swaps in all entries of an address space that are on the device. */
-    private void unuseMm(int mm, int device) {
-        @VpnNo int last = k.mms.lastVa();
-        @VpnNo int at = k.mms.firstSwapped(mm, 0, last);
-        while (at != Ids.NO_VPN) {
-            @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
-            boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
-            int ptesLeft = last - at + 1;
-            // An entry of another device is skipped, by counting it as handled.
-            int handled = isOnDevice ? trySwapInRun(mm, at, ptesLeft, /* fault= */ false) : 1;
-            if (handled == 0) {
-                unusePte(mm, at, slot);
-                handled = 1;
-            }
-            at = nextSwapEntry(mm, at + handled, last);
-        }
+    // ---- statistics
+
+    /**
+     * The number of PTEs handled so far by <em>fast loops</em>. These are the inner loops of the fast
+     * paths, which call no architecture hook.
+     */
+    public long batchedPtes() {
+        return Arrays.stream(FastLoop.values()).mapToLong(this::batchedPtes).sum();
     }
 
-    /** Swaps in one entry for swapoff: by its fast path if possible, otherwise by single steps. */
-    private void unusePte(int mm, @VpnNo int va, @SlotNo int slot) {
-        @PfnNo int frame = nextFreeFrame();
-        // The fast path needs mmap_lock for reading, and a slot that is in use but not in the swap cache.
-        // canReadSlot() returns the reason why the slot cannot be read, so null means that it can.
-        boolean canRead = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
-        boolean canUseFastPath = canRead && frame != Ids.NO_PFN && canBatch();
-        if (canUseFastPath) {
-            swapInRuns.swapIn(mm, va, slot, frame, /* fault= */ false);
-        } else {
-            readIntoSwapCache(slot);
-            steps.unuse.unuse(mm, va);
-            freeSwapIfUnused(slot);
-        }
-    }
-
-    /** Reads the slot into the next free frame, unless it is in the swap cache already or no frame is left. */
-    private void readIntoSwapCache(@SlotNo int slot) {
-        @PfnNo int frame = k.swap.cachedAt(slot) == Ids.NO_PFN ? nextFreeFrame() : Ids.NO_PFN;
-        if (frame != Ids.NO_PFN) {
-            steps.readahead.readahead(slot, frame);
-        }
+    /** The number of PTEs handled so far by this fast loop. */
+    public long batchedPtes(FastLoop loop) {
+        return mapRuns.batchedPtes(loop)
+                + changeRuns.batchedPtes(loop)
+                + zapRuns.batchedPtes(loop)
+                + swapOutRuns.batchedPtes(loop)
+                + swapInRuns.batchedPtes(loop);
     }
 }

@@ -18,12 +18,11 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * <p>When reclaim unmaps an ADI-enabled PTE, the page's tags are saved in the {@link TagStore} of the address space,
  * keyed by address. {@code do_swap_page} restores them after installing the PTE. No other path updates the store, so
  * moving, copying or zapping a swap entry leaves its saved tags behind. These are Linux's bugs, modelled on purpose.
+ * For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then moves the
+ * swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the saved copy leaks.
  *
- * <p>A store consists of <em>descriptors</em>. Each holds the saved tags of a range of addresses, and counts its
- * <em>users</em>. A save adds a user, and a restore drops one. A descriptor is named by its index, and -1 means none.
- *
- * <p>For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then moves the
- * swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the descriptor keeps its user.
+ * <p>A store consists of <em>descriptors</em>, Linux's word for a buffer with the saved tags of a range of addresses.
+ * A descriptor counts its <em>users</em>: a save adds one, and a restore drops one.
  *
  * <p>SPARC has no equivalent of {@code PG_mte_tagged}, but the model still uses the flag, to mark the tags that user
  * space may rely on. The flag is set when a page is zeroed, copied or restored. It is also set when a PTE allows tag
@@ -35,16 +34,14 @@ public class Adi implements ArchHooks {
     /** The most pages that one descriptor covers. */
     private static final int PAGES_PER_DESCRIPTOR = 2;
 
-    private static final int NO_DESCRIPTOR = -1;
-
     private @MonotonicNonNull ArchEnv env;
     /** The tag store of each address space. */
     private TagStore[] stores = new TagStore[0];
 
     @Override
-    public void attach(ArchEnv value) {
-        env = value;
-        stores = new TagStore[value.geometry().mms()];
+    public void attach(ArchEnv kernel) {
+        env = kernel;
+        stores = new TagStore[kernel.geometry().mms()];
         for (int mm = 0; mm < stores.length; mm++) {
             stores[mm] = newStore();
         }
@@ -138,7 +135,7 @@ public class Adi implements ArchHooks {
         }
     }
 
-    // ---- the store
+    // ---- saving and restoring tags
 
     @Override
     public boolean savesAtUnmap() {
@@ -184,16 +181,18 @@ public class Adi implements ArchHooks {
      */
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
-        // covering() finds the descriptor whose range includes the address.
-        int existing = store.covering(va);
-        boolean needsDescriptor = existing < 0;
-        // allocTagBuffer() only says whether an allocation succeeds, since the checker can make it fail.
-        if (!env().allocTagBuffer() || (needsDescriptor && !store.hasFree())) {
+        int descriptor = store.covering(va);
+        // The checker can make this allocation fail.
+        if (!env().allocTagBuffer()) {
             return false;
         }
-        @VpnNo int lastVa = Ids.vpn(env().geometry().vas() - 1);
-        // claim() takes a free descriptor, and gives it a range that includes va and ends no later than lastVa.
-        int descriptor = needsDescriptor ? store.claim(va, lastVa) : existing;
+        if (descriptor == TagStore.NO_DESCRIPTOR) {
+            if (!store.hasFree()) {
+                return false;
+            }
+            @VpnNo int lastVa = Ids.vpn(env().geometry().vas() - 1);
+            descriptor = store.claim(va, lastVa);
+        }
         byte[] packed = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, packed);
         store.put(descriptor, va, packed);
@@ -212,7 +211,7 @@ public class Adi implements ArchHooks {
     protected void restore(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
         int descriptor = store.covering(va);
-        if (descriptor >= 0) {
+        if (descriptor != TagStore.NO_DESCRIPTOR) {
             env().writeTags(pfn, store.get(descriptor, va));
             // Zero the saved copy.
             store.put(descriptor, va, new byte[env().geometry().tagBytes()]);
@@ -235,9 +234,12 @@ public class Adi implements ArchHooks {
 
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
-        // Tags are saved by address, so none can be found without an address space.
-        int descriptor = mm < 0 ? NO_DESCRIPTOR : stores[mm].covering(va);
-        if (descriptor < 0) {
+        if (mm < 0) {
+            // No address space has a swap entry for the slot, so there is no address to look up.
+            return false;
+        }
+        int descriptor = stores[mm].covering(va);
+        if (descriptor == TagStore.NO_DESCRIPTOR) {
             return false;
         }
         NibbleTags.unpack(stores[mm].get(descriptor, va), tagsOut);
@@ -251,22 +253,29 @@ public class Adi implements ArchHooks {
     @Override
     public void leakedTags(Consumer<String> report) {
         for (int mm = 0; mm < stores.length; mm++) {
-            for (int i = 0; i < stores[mm].descriptors(); i++) {
-                int nonPresent = 0;
-                for (int va = stores[mm].start(i); va <= stores[mm].end(i); va++) {
-                    long pte = env().pte(mm, Ids.vpn(va));
-                    boolean isSwapOrMigrationEntry = pte != PteCodec.NONE && !PteCodec.isMapped(pte);
-                    nonPresent += isSwapOrMigrationEntry ? 1 : 0;
-                }
-                if (stores[mm].users(i) > nonPresent) {
-                    report.accept("descriptor " + i + " of mm " + mm + ": " + stores[mm].users(i) + " users for "
-                            + nonPresent + " swap or migration entries");
+            for (int descriptor = 0; descriptor < stores[mm].descriptors(); descriptor++) {
+                int entries = countSwapAndMigrationEntries(mm, descriptor);
+                int users = stores[mm].users(descriptor);
+                if (users > entries) {
+                    report.accept("descriptor " + descriptor + " of mm " + mm + ": " + users + " users for " + entries
+                            + " swap or migration entries");
                 }
             }
         }
     }
 
-    // ---- snapshots
+    private int countSwapAndMigrationEntries(int mm, int descriptor) {
+        int entries = 0;
+        for (int va = stores[mm].start(descriptor); va <= stores[mm].end(descriptor); va++) {
+            long pte = env().pte(mm, Ids.vpn(va));
+            if (pte != PteCodec.NONE && !PteCodec.isMapped(pte)) {
+                entries++;
+            }
+        }
+        return entries;
+    }
+
+    // ---- snapshots, with which the checker returns to an earlier state
 
     @Override
     public boolean canSave() {
@@ -275,20 +284,19 @@ public class Adi implements ArchHooks {
 
     @Override
     public long[] save() {
-        // Every store takes the same number of longs in a snapshot.
-        int words = stores[0].words();
-        long[] saved = new long[stores.length * words];
+        int longsPerStore = stores[0].words();
+        long[] saved = new long[stores.length * longsPerStore];
         for (int mm = 0; mm < stores.length; mm++) {
-            stores[mm].save(saved, mm * words);
+            stores[mm].save(saved, mm * longsPerStore);
         }
         return saved;
     }
 
     @Override
     public void load(long[] saved) {
-        int words = stores[0].words();
+        int longsPerStore = stores[0].words();
         for (int mm = 0; mm < stores.length; mm++) {
-            stores[mm].load(saved, mm * words);
+            stores[mm].load(saved, mm * longsPerStore);
         }
     }
 }

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * <ul>
  *   <li>Every path restores the tags before a present PTE replaces a swap entry.
  *   <li>Saved tags are moved, copied and freed together with their swap entry.
- *   <li>A descriptor covers only one page. So if {@code covering(va)} finds a descriptor, tags were really saved for
- *       that address, and not just for a neighbour.
+ *   <li>A descriptor covers only one page. So if an address has a descriptor, tags were really saved for that
+ *       address, and not just for a neighbour.
  *   <li>The tags of shmem pages are saved too, by file offset.
  * </ul>
  */
@@ -68,7 +68,7 @@ public class AdiRepaired extends Adi {
     @Override
     public void restoreOne(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {
         if (env().tagged(pfn)) {
-            drop(mm, va);
+            freeSavedTags(mm, va);
         } else {
             env().tryTagLock(pfn);
             restore(mm, va, pfn);
@@ -77,9 +77,9 @@ public class AdiRepaired extends Adi {
     }
 
     /** Drops the reference on the descriptor of this address, if there is one, which frees its saved tags. */
-    private void drop(int mm, @VpnNo int va) {
+    private void freeSavedTags(int mm, @VpnNo int va) {
         int descriptor = store(mm).covering(va);
-        if (descriptor >= 0) {
+        if (descriptor != TagStore.NO_DESCRIPTOR) {
             store(mm).dropUser(descriptor);
         }
     }
@@ -87,13 +87,13 @@ public class AdiRepaired extends Adi {
     /** Undoes {@link #unmapOne} for a page that stays mapped after all: frees the saved tags. */
     @Override
     public void remapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn) {
-        drop(mm, va);
+        freeSavedTags(mm, va);
     }
 
     @Override
     public void zapPte(int mm, @VpnNo int va, long oldPte) {
         if (PteCodec.isSwap(oldPte)) {
-            drop(mm, va);
+            freeSavedTags(mm, va);
         }
     }
 
@@ -101,7 +101,7 @@ public class AdiRepaired extends Adi {
     public void movePte(int mm, @VpnNo int from, @VpnNo int to, long pte) {
         if (PteCodec.isSwap(pte)) {
             copySavedTags(mm, from, mm, to);
-            drop(mm, from);
+            freeSavedTags(mm, from);
         }
     }
 
@@ -117,7 +117,7 @@ public class AdiRepaired extends Adi {
      */
     private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
         int descriptor = store(mm).covering(from);
-        if (descriptor >= 0) {
+        if (descriptor != TagStore.NO_DESCRIPTOR) {
             int copy = store(toMm).claim(to, /* lastVa= */ to);
             store(toMm).put(copy, to, store(mm).get(descriptor, from));
             store(toMm).addUser(copy);

@@ -12,8 +12,10 @@ import java.util.Arrays;
  * when it restores them. A descriptor without users is free. Tags are <em>packed</em>, two to a byte.
  */
 final class TagStore {
+    static final int NO_DESCRIPTOR = -1;
+
     /** The most pages that a descriptor covers. */
-    private final int span;
+    private final int maxPages;
 
     private final int tagBytes;
 
@@ -30,16 +32,16 @@ final class TagStore {
 
     /**
      * @param descriptors number of descriptors, at least 1
-     * @param span maximum pages per descriptor, at least 1
+     * @param maxPages maximum pages per descriptor, at least 1
      * @param tagBytes size of a page's packed tags
      */
-    TagStore(int descriptors, int span, int tagBytes) {
-        this.span = span;
+    TagStore(int descriptors, int maxPages, int tagBytes) {
+        this.maxPages = maxPages;
         this.tagBytes = tagBytes;
         start = new @VpnNo int[descriptors];
         end = new @VpnNo int[descriptors];
         users = new int[descriptors];
-        tags = new byte[descriptors][span * tagBytes];
+        tags = new byte[descriptors][maxPages * tagBytes];
     }
 
     int descriptors() {
@@ -61,14 +63,14 @@ final class TagStore {
         return end[descriptor];
     }
 
-    /** The descriptor in use whose range has the page, or -1. */
+    /** The descriptor in use whose range has the page, or {@link #NO_DESCRIPTOR}. */
     int covering(@VpnNo int va) {
         for (int i = 0; i < users.length; i++) {
             if (users[i] > 0 && start[i] <= va && va <= end[i]) {
                 return i;
             }
         }
-        return -1;
+        return NO_DESCRIPTOR;
     }
 
     /** Whether at least one descriptor is free. */
@@ -77,20 +79,19 @@ final class TagStore {
     }
 
     /**
-     * Gives a free descriptor a range that starts at {@code va}, and returns the descriptor. The range has {@link
-     * #span} pages, or fewer if it would go beyond {@code lastVa} or overlap a range in use. (Linux then extends the
-     * range downwards, but the model does not.) Requires {@link #hasFree}. The descriptor counts as free until {@link
-     * #addUser}.
+     * Gives a free descriptor a range that starts at {@code va}, and returns the descriptor. The range has
+     * {@link #maxPages} pages, or fewer if it would go beyond {@code lastVa} or overlap a range in use. (Linux then
+     * extends the range downwards, but the model does not.) Requires {@link #hasFree}. The descriptor counts as free
+     * until {@link #addUser}.
      */
     int claim(@VpnNo int va, @VpnNo int lastVa) {
         for (int i = 0; i < users.length; i++) {
             if (users[i] == 0) {
                 start[i] = va;
-                end[i] = Ids.vpn(Math.min(lastVa, va + span - 1));
+                end[i] = Ids.vpn(Math.min(lastVa, va + maxPages - 1));
                 for (int other = 0; other < users.length; other++) {
-                    // Shorten the new range if another range begins inside it.
-                    boolean inside = users[other] > 0 && start[other] > va && start[other] <= end[i];
-                    if (inside) {
+                    boolean beginsInside = users[other] > 0 && start[other] > va && start[other] <= end[i];
+                    if (beginsInside) {
                         end[i] = Ids.vpn(start[other] - 1);
                     }
                 }

@@ -26,7 +26,7 @@ import java.util.Objects;
  *   <li>{@code PteCodec.canonical(pte)} picks one of the equivalent ways to encode "dirty".
  * </ul>
  */
-public final class HookedPageTables extends ContpteTables {
+public final class HookedPageTables extends ContpteUnderTest {
     private final PageTableHooks design;
     private final Frames frames;
 
@@ -102,7 +102,6 @@ public final class HookedPageTables extends ContpteTables {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
-        // checkingYoung() runs the hook, and throws if the hook is wrong about whether a PTE was young.
         checkingYoung(mm, va, count, () -> design.clearYoungAll(mm, va, count));
         flushed(mm, va, count);
     }

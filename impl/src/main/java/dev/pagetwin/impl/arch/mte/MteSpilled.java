@@ -57,7 +57,7 @@ public class MteSpilled extends MteSwapTags {
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
-        // With every key declared needed, unstage() releases nothing and only counts.
+        // With every key declared needed, this call releases nothing and only counts.
         int prefetched = tagStore().unstage(/* needed= */ key -> true);
         // Each read since the last scan has prefetched at most one more slot.
         int maxReadsSinceScan = MIN_READS_BETWEEN_SCANS + keptAtLastScan;

@@ -39,8 +39,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * kernel's loops over many pages use the promise to skip calls, unless a subclass overrides the method.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
-    /** A slot's key in the store has the swap type (the device) in bits 58 to 63, and the swap offset below. */
-    private static final int TYPE_SHIFT = 58;
+    /** A slot's key in the store has the swap device in bits 58 to 63, and the offset on that device below. */
+    private static final int DEVICE_SHIFT = 58;
+
+    private static final int MAX_DEVICES = 1 << (Long.SIZE - DEVICE_SHIFT);
 
     /** The snapshot of an empty store. */
     private static final long[] EMPTY_SNAPSHOT = {};
@@ -54,11 +56,8 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     /** Scratch buffer for the tags that are being saved. */
     private byte[] saveBuffer = new byte[0];
 
-    /**
-     * For each swap device, how many of its slots have saved tags. Lets swapoff stop its scan early. The array has an
-     * element for each possible swap type.
-     */
-    private final int[] countByDevice = new int[1 << (Long.SIZE - TYPE_SHIFT)];
+    /** For each swap device, how many of its slots have saved tags. Lets swapoff stop its scan early. */
+    private final int[] countByDevice = new int[MAX_DEVICES];
 
     /** Allocates a separate buffer for each page's saved tags. */
     public MteSwapTags() {
@@ -70,19 +69,37 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         this.storeFactory = storeFactory;
     }
 
-    /**
-     * The store for saved tags. The first call creates it and the scratch buffers, since their size is known only after
-     * {@link #attach}.
-     */
+    /** The store for saved tags. */
     protected final SavedTagStore tagStore() {
-        SavedTagStore created = tagStore;
-        if (created == null) {
-            created = storeFactory.apply(env().geometry().tagBytes());
-            restoreBuffer = new byte[env().geometry().tagBytes()];
-            saveBuffer = new byte[env().geometry().tagBytes()];
-            tagStore = created;
-        }
+        return tagStore != null ? tagStore : createStoreAndBuffers();
+    }
+
+    /** Runs on first use, because the size of a page's tags is known only after {@link #attach}. */
+    private SavedTagStore createStoreAndBuffers() {
+        int tagBytes = env().geometry().tagBytes();
+        SavedTagStore created = storeFactory.apply(tagBytes);
+        restoreBuffer = new byte[tagBytes];
+        saveBuffer = new byte[tagBytes];
+        tagStore = created;
         return created;
+    }
+
+    // ---- keys
+
+    /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
+    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
+    protected long key(@SlotNo int slot) {
+        long device = env().geometry().swapDeviceOf(slot);
+        return (device << DEVICE_SHIFT) | env().geometry().offsetOnDevice(slot);
+    }
+
+    private static int deviceOf(long key) {
+        return (int) (key >>> DEVICE_SHIFT);
+    }
+
+    private @SlotNo int slotOf(long key) {
+        int offsetOnDevice = (int) key;
+        return Ids.slot(env().geometry().firstSlot(deviceOf(key)) + offsetOnDevice);
     }
 
     // ---- save
@@ -96,12 +113,13 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     /** {@code mte_save_tags}: saves the page's tags for the slot. Returns false on failure. */
     protected boolean save(@PfnNo int pfn, @SlotNo int slot) {
-        // This allocates nothing. It asks whether the allocation succeeds, since the checker can make it fail.
+        // The checker can make this allocation fail.
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
         }
-        // Makes sure that the scratch buffer exists.
-        tagStore();
+        if (tagStore == null) {
+            createStoreAndBuffers();
+        }
         env().readTags(pfn, saveBuffer);
         return store(slot, saveBuffer);
     }
@@ -128,54 +146,6 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         countByDevice[deviceOf(key)] += tagStore().size() - sizeBefore;
     }
 
-    private static int deviceOf(long key) {
-        return (int) (key >>> TYPE_SHIFT);
-    }
-
-    /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
-    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
-    protected long key(@SlotNo int slot) {
-        long device = env().geometry().swapDeviceOf(slot);
-        return (device << TYPE_SHIFT) | env().geometry().offsetOnDevice(slot);
-    }
-
-    /**
-     * The slot's saved tags, or null. The next call overwrites the returned array. May sleep if the store is
-     * file-backed.
-     */
-    protected final byte @Nullable [] savedTags(@SlotNo int slot) {
-        return tagStore().read(key(slot), restoreBuffer) ? restoreBuffer : null;
-    }
-
-    /** Frees the slot's saved tags, if any. */
-    protected final void erase(@SlotNo int slot) {
-        long key = key(slot);
-        int sizeBefore = tagStore().size();
-        tagStore().remove(key);
-        updateDeviceCount(key, sizeBefore);
-    }
-
-    /**
-     * Prefetches the slot's saved tags into memory. A store may keep tags in a file, but {@link #swapRestore} must not
-     * do I/O.
-     */
-    protected void stage(@SlotNo int slot) {
-        tagStore().stage(key(slot));
-    }
-
-    /**
-     * Releases the prefetched tags of every slot that no longer has {@code SWAP_HAS_CACHE}. Returns the number of slots
-     * whose tags stay prefetched.
-     */
-    protected final int unstage() {
-        return tagStore().unstage(/* needed= */ key -> {
-            // Turn the key back into a slot. The low bits of a key are the offset on the device.
-            int offset = (int) key;
-            int firstSlotOfDevice = env().geometry().firstSlot(deviceOf(key));
-            return env().slotHasCache(Ids.slot(firstSlotOfDevice + offset));
-        });
-    }
-
     // ---- restore
 
     @Override
@@ -198,20 +168,23 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         }
     }
 
-    // ---- invalidate
+    /**
+     * Prefetches the slot's saved tags into memory. A store may keep tags in a file, but {@link #swapRestore} must not
+     * do I/O.
+     */
+    protected void stage(@SlotNo int slot) {
+        tagStore().stage(key(slot));
+    }
 
     /**
-     * Counts the consecutive slots without saved tags, from {@code slot} on. Stops at the end of the swap device, since
-     * keys are not consecutive across devices.
+     * Releases the prefetched tags of every slot that no longer has {@code SWAP_HAS_CACHE}. Returns the number of slots
+     * whose tags stay prefetched.
      */
-    @Override
-    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
-    public int untaggedSlots(@SlotNo int slot) {
-        Geometry geometry = env().geometry();
-        int slotsLeftOnDevice = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
-        int consecutiveKeysWithoutTags = tagStore().absent(key(slot));
-        return Math.min(slotsLeftOnDevice, consecutiveKeysWithoutTags);
+    protected final int unstage() {
+        return tagStore().unstage(/* needed= */ key -> env().slotHasCache(slotOf(key)));
     }
+
+    // ---- invalidate
 
     @Override
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
@@ -230,7 +203,36 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         }
     }
 
-    // ---- checker queries
+    /** Frees the slot's saved tags, if any. */
+    protected final void erase(@SlotNo int slot) {
+        long key = key(slot);
+        int sizeBefore = tagStore().size();
+        tagStore().remove(key);
+        updateDeviceCount(key, sizeBefore);
+    }
+
+    // ---- queries
+
+    /**
+     * Counts the consecutive slots without saved tags, from {@code slot} on. Stops at the end of the swap device, since
+     * keys are not consecutive across devices.
+     */
+    @Override
+    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
+    public int untaggedSlots(@SlotNo int slot) {
+        Geometry geometry = env().geometry();
+        int slotsLeftOnDevice = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
+        int consecutiveKeysWithoutTags = tagStore().absent(key(slot));
+        return Math.min(slotsLeftOnDevice, consecutiveKeysWithoutTags);
+    }
+
+    /**
+     * The slot's saved tags, or null. The next call overwrites the returned array. May sleep if the store is
+     * file-backed.
+     */
+    protected final byte @Nullable [] savedTags(@SlotNo int slot) {
+        return tagStore().read(key(slot), restoreBuffer) ? restoreBuffer : null;
+    }
 
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
@@ -264,7 +266,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         return env().slotFree(slot) && savedTags(slot) != null;
     }
 
-    // ---- snapshots
+    // ---- snapshots, with which the checker returns to an earlier state
 
     @Override
     public boolean canSave() {
@@ -280,46 +282,36 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         if (tagStore().size() == 0) {
             return EMPTY_SNAPSHOT;
         }
-        int longsPerPage = snapshotLongsPerPage();
-        long[] saved = new long[env().geometry().slots() * (1 + longsPerPage)];
+        int longsPerEntry = longsPerSnapshotEntry();
+        long[] snapshot = new long[env().geometry().slots() * longsPerEntry];
         int at = 0;
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             byte[] tags = savedTags(Ids.slot(slot));
             if (tags != null) {
-                saved[at++] = slot;
-                for (int i = 0; i < tags.length; i++) {
-                    saved[at + i / Long.BYTES] |= Byte.toUnsignedLong(tags[i]) << shiftInWord(i);
-                }
-                at += longsPerPage;
+                snapshot[at] = slot;
+                BytesInLongs.pack(tags, snapshot, at + 1);
+                at += longsPerEntry;
             }
         }
-        return Arrays.copyOf(saved, at);
+        return Arrays.copyOf(snapshot, at);
     }
 
     @Override
-    public void load(long[] saved) {
-        int longsPerPage = snapshotLongsPerPage();
+    public void load(long[] snapshot) {
+        int longsPerEntry = longsPerSnapshotEntry();
         if (tagStore().size() > 0) {
             tagStore().clear();
             Arrays.fill(countByDevice, 0);
         }
-        for (int at = 0; at < saved.length; at += 1 + longsPerPage) {
-            // saved[at] is the slot, and the tags follow it.
-            byte[] tags = saveBuffer;
-            for (int i = 0; i < tags.length; i++) {
-                tags[i] = (byte) (saved[at + 1 + i / Long.BYTES] >>> shiftInWord(i));
-            }
-            putAndCount(key(Ids.slot((int) saved[at])), tags);
+        for (int at = 0; at < snapshot.length; at += longsPerEntry) {
+            @SlotNo int slot = Ids.slot((int) snapshot[at]);
+            BytesInLongs.unpack(snapshot, at + 1, saveBuffer);
+            putAndCount(key(slot), saveBuffer);
         }
     }
 
-    /** The position, in bits, of a page's byte {@code i} within its word of a snapshot. */
-    private static int shiftInWord(int i) {
-        return (i % Long.BYTES) * Byte.SIZE;
-    }
-
-    /** The number of longs that one page's tags take in a snapshot, rounded up. */
-    private int snapshotLongsPerPage() {
-        return (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
+    /** One long for the slot's number, and the longs for its tags. */
+    private int longsPerSnapshotEntry() {
+        return 1 + BytesInLongs.longsFor(env().geometry().tagBytes());
     }
 }

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Tag storage is the memory in which hardware keeps MTE tags. It is divided into <em>blocks</em>, each named by its
  * first PFN. A block holds either the tags of a fixed range of pages, or ordinary data. The <em>users</em> of a block
- * are the pages whose tags are in it. To <em>clean</em> a block is to discard its cached data.
+ * are the pages whose tags are in it.
  *
  * <p>The design <em>takes</em> a block from the page allocator before tags go into it, and <em>releases</em> it
  * afterwards, both through the {@link TagStorageEnv} from {@link #newEnv}. The superclass still counts the users of
@@ -30,8 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The design's hooks are called at these points in the life of a block:
  *
  * <ol>
- *   <li>{@link #setReserved} calls {@code reserve} when pages get tag storage. The design takes and cleans their
- *       blocks.
+ *   <li>{@link #setReserved} calls {@code reserve} when pages get tag storage. The design takes their
+ *       blocks, and invalidates the blocks' lines in the data cache.
  *   <li>{@link #free} calls {@code free} when such pages are freed. The design may release a block that has no users
  *       left, or keep it for later.
  *   <li>{@link #beforeAllocation} calls {@code reclaim} when a block that was kept is needed for data. The design must
@@ -52,10 +52,10 @@ public final class HookedTagStorage extends TagStorage {
     private final byte[] taken;
 
     /**
-     * The blocks that the design cleaned at boot, in its {@code attach} hook. Cleaning is normally reported to the
-     * listener, through which the checker watches hardware events. At boot there is no listener yet.
+     * The blocks whose cached data the design invalidated at boot, in its {@code attach} hook. The checker hears of
+     * such hardware events through a listener, but at boot there is no listener yet.
      */
-    private final BitSet cleanedAtBoot = new BitSet();
+    private final BitSet invalidatedAtBoot = new BitSet();
 
     /**
      * The caller must then pass the result of {@link #newEnv} to the design's {@code attach} hook.
@@ -68,10 +68,14 @@ public final class HookedTagStorage extends TagStorage {
         super(geometry, policy, frames);
         this.geometry = geometry;
         this.design = design;
-        this.hasReclaimHook = Stream.of(designClass.getMethods())
-                .anyMatch(method ->
-                        method.getName().equals("reclaim") && method.getDeclaringClass() != TagStorageHooks.class);
+        this.hasReclaimHook = overridesReclaim(designClass);
         this.taken = new byte[geometry.frames()];
+    }
+
+    private static boolean overridesReclaim(Class<?> designClass) {
+        return Stream.of(designClass.getMethods())
+                .filter(method -> method.getName().equals("reclaim"))
+                .anyMatch(method -> method.getDeclaringClass() != TagStorageHooks.class);
     }
 
     private boolean isTaken(int block) {
@@ -86,9 +90,9 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     public void setListener(@Nullable HardwareListener value) {
         super.setListener(value);
-        // Tell the new listener of the cleaning that it has missed.
-        cleanedAtBoot.stream().forEach(block -> invalidateData(Ids.pfn(block)));
-        cleanedAtBoot.clear();
+        // Tell the new listener of the invalidations that it has missed.
+        invalidatedAtBoot.stream().forEach(block -> invalidateData(Ids.pfn(block)));
+        invalidatedAtBoot.clear();
     }
 
     /** Reserves tag storage for a new folio, but only if the design wants that done at allocation. */
@@ -104,11 +108,8 @@ public final class HookedTagStorage extends TagStorage {
     protected void setReserved(@PfnNo int head, int pages) {
         design.reserve(head, pages);
         // Tell the listener that tags may now be written to the blocks. Doing that only after the hook has returned
-        // lets the design take and clean a block in either order. The lambda returns true to go on to the next block.
-        visit(head, pages, (block, addedUsers) -> {
-            reportReserved(block);
-            return true;
-        });
+        // lets the design take a block and invalidate its cached data in either order.
+        layout.forEachBlock(head, pages, (block, pagesInBlock) -> reportReserved(block));
         super.setReserved(head, pages);
     }
 
@@ -132,10 +133,12 @@ public final class HookedTagStorage extends TagStorage {
     /** Asks the design to release each block that has no users, and reports the blocks that it keeps nevertheless. */
     @Override
     public void reclaimIdleBlocks(Consumer<String> report) {
-        // A design without the reclaim hook cannot be asked.
-        for (int frame = 0; hasReclaimHook && frame < taken.length; frame++) {
-            int block = Ids.pfn(frame);
-            if (isTaken(block) && super.users(block) == 0) {
+        if (!hasReclaimHook) {
+            return;
+        }
+        for (int frame = 0; frame < taken.length; frame++) {
+            @PfnNo int block = Ids.pfn(frame);
+            if (isTaken(block) && hasNoUsers(block)) {
                 design.reclaim(block);
                 if (isTaken(block)) {
                     report.accept("block p" + block + ", which reclaim does not release");
@@ -144,7 +147,7 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
-    // The next three methods do nothing, because the design takes, releases and cleans blocks itself.
+    // The next three methods do nothing, because the design does their work itself, through Env.
 
     @Override
     protected void switchToTags(@PfnNo int block) {}
@@ -161,20 +164,29 @@ public final class HookedTagStorage extends TagStorage {
         return isTaken(block) ? super.users(block) : 0;
     }
 
+    /** Whether no page has its tags in the block, no matter whether the design has taken it. */
+    private boolean hasNoUsers(@PfnNo int block) {
+        return super.users(block) == 0;
+    }
+
     /** Also reports each block that the design has taken, and should have released by now. */
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
         for (int block = 0; block < taken.length; block++) {
-            // A design with the reclaim hook has leaked a block that it still holds after data has moved in.
-            // A design without the hook has leaked any block without users, since nothing will ask for it.
-            boolean shouldBeReleased = hasReclaimHook
-                    ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
-                    : isDynamic() && super.users(Ids.pfn(block)) == 0;
-            if (isTaken(block) && shouldBeReleased) {
+            if (shouldBeReleased(Ids.pfn(block)) && isTaken(block)) {
                 report.accept("block p" + block + ", which holds no tags and is not released");
             }
         }
+    }
+
+    private boolean shouldBeReleased(@PfnNo int block) {
+        if (hasReclaimHook) {
+            // The design may keep a block without users, but only until data moves in.
+            return isStorage(block) && !empty(block);
+        }
+        // Nothing will ever ask this design for the block, so it must release the block with its last user.
+        return isDynamic() && hasNoUsers(block);
     }
 
     @Override
@@ -242,7 +254,7 @@ public final class HookedTagStorage extends TagStorage {
         }
 
         /**
-         * Cleans the block.
+         * Discards the block's cached data.
          *
          * @throws IllegalArgumentException if the frame is not the first of a tag storage block
          */
@@ -252,8 +264,8 @@ public final class HookedTagStorage extends TagStorage {
             if (frames.hasListener()) {
                 HookedTagStorage.this.invalidateData(block);
             } else {
-                // The kernel is still booting. setListener() reports the cleaning later.
-                cleanedAtBoot.set(block);
+                // The kernel is still booting. setListener() reports the invalidation later.
+                invalidatedAtBoot.set(block);
             }
         }
 
@@ -265,7 +277,7 @@ public final class HookedTagStorage extends TagStorage {
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));
-            // Bypass the empty override above.
+            // Call TagStorage's method, which reports the event. HookedTagStorage overrides it to do nothing.
             HookedTagStorage.super.invalidateTags(pfn);
         }
 

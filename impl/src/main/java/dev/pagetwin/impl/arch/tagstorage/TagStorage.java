@@ -8,7 +8,6 @@ import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -16,8 +15,8 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 
 /**
  * Manages <em>dynamic tag storage</em>: hardware keeps MTE tags in a special part of memory, and the kernel lends that
- * memory to the page allocator while no tags are in it. A {@link TagRegion} pairs a range of data pages with the frames
- * that store their tags. On a machine without such regions, {@link #isDynamic} is false and every page has storage.
+ * memory to the page allocator while no tags are in it. On a machine without it, {@link #isDynamic} is false and every
+ * page can be tagged at once.
  *
  * <p>The frames that can hold tags are grouped in <em>blocks</em>, each named by its first PFN. A block stores the tags
  * of a fixed range of data pages. Before a page can be tagged, the kernel must <em>reserve</em> the page's block: empty
@@ -31,51 +30,41 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  *
  * <ul>
  *   <li>At allocation, by {@link #tryReserve}, if no data has to move.
- *   <li>In a later page fault. The fault calls {@link #claim}, migrates the data out of each block, and ends with
- *       {@link #finish} or {@link #abort}. Meanwhile, all blocks of the folio are <em>claimed</em>. The page allocator
- *       gets no frame of a claimed block, even if the block loses its last user.
+ *   <li>In a later page fault. The fault calls {@link #claim}, migrates the data out of each block, and
+ *       ends with {@link #finish} or {@link #abort}. Meanwhile, the page allocator gets no frame
+ *       of these blocks.
  * </ul>
  *
- * <p>A page may get tags before it has storage. Those tags are <em>saved</em> in a map by PFN, until the page gets
+ * <p>A page may get tags before it has storage. Those tags are <em>parked</em> in a map by PFN, until the page gets
  * storage or is freed.
  *
  * <p>This class is the standard behaviour. Subclasses override its protected methods, to model other schemes or bugs.
  */
 public class TagStorage {
-    private static final int NO_REGION = -1;
-
     /** The kernel's page frames. */
     protected final Frames frames;
+
+    final BlockLayout layout;
+    private final boolean isDynamic;
 
     /**
      * Which blocks are set aside for tags, and when. {@code ON_DEMAND}: each block once a page needs it.
      * {@code WHEN_TAGGED}: all blocks while any {@code VM_MTE} VMA exists. {@code ALWAYS}: all blocks from boot, so
-     * pages need no reservation. Despite its name, the type {@code Claim} has nothing to do with {@link #claimed}.
+     * pages need no reservation.
      */
     private final Claim policy;
 
     /** The size in bytes of one page's <em>packed</em> tags, which are stored two to a byte. */
     private final int tagBytes;
 
-    /** For each region, the calculator of which blocks hold the tags of which pages. */
-    private final BlockRange[] blockRanges;
-
-    private final TagRegion[] regions;
-
-    /** The index in {@link #regions} of each data frame, or {@link #NO_REGION}. Empty without dynamic tag storage. */
-    private final int[] regionOfFrame;
-
-    /** The block that each frame of tag storage lies in; {@link Ids#NO_PFN} for other frames. */
-    private final @PfnNo int[] blockOfFrame;
-
     /** The number of pages with tags in each block, indexed by its first PFN. */
     private final int[] users;
 
-    /** 1 at the first PFN of each claimed block. */
-    private final byte[] claimed;
+    /** 1 at the first PFN of each block that a page fault has begun to reserve. */
+    private final byte[] beingReserved;
 
     /** The packed tags of pages without storage, by PFN. */
-    private final IntObjectHashMap<byte[]> savedTagsByPfn = new IntObjectHashMap<>();
+    private final IntObjectHashMap<byte[]> parkedTagsByPfn = new IntObjectHashMap<>();
 
     /**
      * The checker's observer, or null. It is told of cache maintenance, and of each block that changes between data and
@@ -96,32 +85,14 @@ public class TagStorage {
         this.frames = frames;
         this.policy = policy;
         tagBytes = geometry.tagBytes();
-        regions = geometry.regions().toArray(new TagRegion[0]);
-        blockRanges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
-        int frameCount = regions.length == 0 ? 0 : geometry.frames();
-        regionOfFrame = new int[frameCount];
-        blockOfFrame = new @PfnNo int[frameCount];
+        layout = new BlockLayout(geometry, range);
+        isDynamic = !geometry.regions().isEmpty();
+        int frameCount = isDynamic ? geometry.frames() : 0;
         users = new int[frameCount];
-        claimed = new byte[frameCount];
+        beingReserved = new byte[frameCount];
         if (policy == Claim.ALWAYS) {
             // Tell the frames that tags may be written without a reservation.
             frames.carveOut();
-        }
-        for (int i = 0; i < frameCount; i++) {
-            regionOfFrame[i] = NO_REGION;
-            blockOfFrame[i] = Ids.NO_PFN;
-        }
-        for (int regionIndex = 0; regionIndex < regions.length; regionIndex++) {
-            TagRegion region = regions[regionIndex];
-            for (int i = 0; i < region.memPages(); i++) {
-                regionOfFrame[region.memStart() + i] = regionIndex;
-            }
-            for (int i = 0; i < region.tagPages(); i++) {
-                int frame = region.tagStart() + i;
-                int framesPerBlock = region.block();
-                int offsetInBlock = i % framesPerBlock;
-                blockOfFrame[frame] = Ids.pfn(frame - offsetInBlock);
-            }
         }
     }
 
@@ -133,12 +104,12 @@ public class TagStorage {
 
     /** Whether the machine has tag storage that may be reused for data. */
     public boolean isDynamic() {
-        return regions.length > 0;
+        return isDynamic;
     }
 
     /** Whether the page can ever have tags: some block is assigned to it, whether reserved or not. */
     public boolean taggable(@PfnNo int pfn) {
-        return !isDynamic() || regionOfFrame[pfn] != NO_REGION;
+        return !isDynamic() || layout.isDataPage(pfn);
     }
 
     /** Whether every page of the folio is {@link #taggable}. */
@@ -153,7 +124,7 @@ public class TagStorage {
 
     /** Whether the frame is tag storage. */
     public boolean isStorage(@PfnNo int frame) {
-        return isDynamic() && blockOfFrame[frame] != Ids.NO_PFN;
+        return isDynamic() && layout.blockAround(frame) != Ids.NO_PFN;
     }
 
     /** Whether the page's tags can be written now, without reserving a block first. */
@@ -175,8 +146,8 @@ public class TagStorage {
             return false;
         }
         boolean allReserved = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedVma);
-        @PfnNo int block = blockOfFrame[frame];
-        return allReserved || users[block] > 0 || claimed[block] != 0;
+        @PfnNo int block = layout.blockAround(frame);
+        return allReserved || users[block] > 0 || beingReserved[block] != 0;
     }
 
     /** Whether all tag storage is reserved while any {@code VM_MTE} VMA exists. */
@@ -201,68 +172,7 @@ public class TagStorage {
 
     /** The block that a frame of tag storage lies in, or {@link Ids#NO_PFN}. */
     public @PfnNo int blockAround(@PfnNo int frame) {
-        return isDynamic() ? blockOfFrame[frame] : Ids.NO_PFN;
-    }
-
-    // ---- the blocks of a range of pages
-
-    /** A callback for each tag storage block of a page range. */
-    protected interface Visitor {
-        /**
-         * Returns false to stop.
-         *
-         * @param addedUsers the number of pages of the range whose tags lie in this block
-         */
-        boolean visit(@PfnNo int block, int addedUsers);
-    }
-
-    /**
-     * Visits, in order, the blocks that hold the tags of {@code pages} pages from {@code pfn}. The pages may span
-     * several regions. Returns false if the visitor stops, or if no block exists for one of the pages.
-     */
-    protected final boolean visit(@PfnNo int pfn, int pages, Visitor visitor) {
-        for (int nextPage = pfn; nextPage < pfn + pages; ) {
-            int regionIndex = regionOfFrame[nextPage];
-            if (regionIndex == NO_REGION) {
-                return false;
-            }
-            // The part of the range that lies in this region.
-            int regionEnd = regions[regionIndex].memStart() + regions[regionIndex].memPages();
-            int pagesInRegion = Math.min(pfn + pages, regionEnd) - nextPage;
-            BlockRange range = blockRanges[regionIndex];
-            boolean regionHasAllBlocks = range.fits(nextPage, pagesInRegion);
-            if (!regionHasAllBlocks) {
-                return false;
-            }
-            // BlockRange numbers the blocks of a region from 0, whereas the visitor gets a block's first PFN.
-            int firstNumber = range.first(nextPage);
-            for (int number = firstNumber; number < firstNumber + range.count(nextPage, pagesInRegion); number++) {
-                int blockPfn = range.start(number);
-                boolean isBeyondMemory = blockPfn >= users.length;
-                if (isBeyondMemory) {
-                    return false;
-                }
-                int addedUsers = range.users(nextPage, pagesInRegion, number);
-                if (!visitor.visit(Ids.pfn(blockPfn), addedUsers)) {
-                    return false;
-                }
-            }
-            nextPage += pagesInRegion;
-        }
-        return true;
-    }
-
-    /** Applies a change to each tag storage block of a page range. */
-    private void forEachBlock(@PfnNo int pfn, int pages, BlockChange change) {
-        visit(pfn, pages, (block, addedUsers) -> {
-            change.apply(block, addedUsers);
-            return true;
-        });
-    }
-
-    /** An update to one tag storage block. */
-    private interface BlockChange {
-        void apply(@PfnNo int block, int addedUsers);
+        return isDynamic() ? layout.blockAround(frame) : Ids.NO_PFN;
     }
 
     /** Whether no frame of a block holds data. */
@@ -274,8 +184,16 @@ public class TagStorage {
                 return false;
             }
             frame++;
-        } while (frame < blockOfFrame.length && blockOfFrame[frame] == block);
+        } while (layout.isInBlock(frame, block));
         return true;
+    }
+
+    /**
+     * Tests, in order, the blocks that hold the tags of {@code pages} pages from {@code pfn}. Stops and returns false
+     * if a block fails the test, or if a page has no block.
+     */
+    protected final boolean visit(@PfnNo int pfn, int pages, BlockLayout.BlockTest test) {
+        return layout.allBlocksPass(pfn, pages, test);
     }
 
     // ---- reserve
@@ -284,29 +202,31 @@ public class TagStorage {
     public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
         if (isDynamic() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
-            forEachBlock(head, pages, this::take);
+            layout.forEachBlock(head, pages, this::take);
             setReserved(head, pages);
         }
     }
 
-    /** Whether each block of these pages holds tags already, or is free and not claimed. */
+    /** Whether each block of these pages holds tags already, or is free and not being reserved. */
     public boolean canReserveNow(@PfnNo int head, int pages) {
-        return visit(head, pages, (block, addedUsers) -> canTakeNow(block));
+        return visit(head, pages, (block, pagesInBlock) -> canAddUsersNow(block));
     }
 
-    /** Whether the block holds tags already, or is free and not claimed. */
-    private boolean canTakeNow(@PfnNo int block) {
-        return users[block] > 0 || (claimed[block] == 0 && empty(block));
+    /** Whether the block holds tags already, or is free and not being reserved. */
+    private boolean canAddUsersNow(@PfnNo int block) {
+        return users[block] > 0 || (beingReserved[block] == 0 && empty(block));
     }
 
-    /** Starts reserving the blocks of the folio around this page, by marking them as claimed. */
+    /** Starts reserving the blocks of the folio around this page. */
     public void claim(@PfnNo int pfn) {
         mightSleep();
-        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, true));
+        markBeingReserved(pfn, true);
     }
 
-    private void setClaimed(@PfnNo int block, boolean value) {
-        claimed[block] = (byte) (value ? 1 : 0);
+    /** Sets or clears the mark on each block of the folio around this page. */
+    private void markBeingReserved(@PfnNo int pfn, boolean value) {
+        byte mark = (byte) (value ? 1 : 0);
+        layout.forEachBlock(frames.head(pfn), frames.pages(pfn), (block, pagesInBlock) -> beingReserved[block] = mark);
     }
 
     /**
@@ -314,27 +234,15 @@ public class TagStorage {
      * {@link Ids#NO_PFN} to get the first block. Returns {@link Ids#NO_PFN} if no block follows.
      */
     public @PfnNo int nextBlock(@PfnNo int pfn, @PfnNo int after) {
-        // Skip the blocks up to and including "after", and stop at the next block. The two variables are arrays so that
-        // the lambda can assign to them.
-        int[] found = {Ids.NO_PFN};
-        boolean[] wantsNextBlock = {after == Ids.NO_PFN};
-        visit(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> {
-            if (wantsNextBlock[0]) {
-                found[0] = block;
-                return false;
-            }
-            wantsNextBlock[0] = block == after;
-            return true;
-        });
-        return Ids.pfn(found[0]);
+        return layout.nextBlock(frames.head(pfn), frames.pages(pfn), after);
     }
 
-    /** Completes a reservation once all its blocks are empty, and restores the tags saved by PFN. */
+    /** Completes a reservation once all its blocks are empty, and restores the parked tags. */
     public void finish(@PfnNo int pfn) {
         @PfnNo int head = frames.head(pfn);
         int pages = frames.pages(pfn);
-        forEachBlock(head, pages, (block, addedUsers) -> {
-            setClaimed(block, false);
+        layout.forEachBlock(head, pages, (block, addedUsers) -> {
+            beingReserved[block] = 0;
             take(block, addedUsers);
         });
         setReserved(head, pages);
@@ -345,7 +253,7 @@ public class TagStorage {
 
     /** Aborts a reservation. Blocks without users become available for data. */
     public void abort(@PfnNo int pfn) {
-        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, false));
+        markBeingReserved(pfn, false);
     }
 
     /** Counts more pages as users of a block. If the block had no user, it first changes from data to tags. */
@@ -368,19 +276,6 @@ public class TagStorage {
             listener.blockReserved(block);
         }
     }
-
-    /**
-     * Called before any frame is allocated. Does nothing here. The subclass {@link HookedTagStorage} lets third-party
-     * code, a <em>design</em>, manage the blocks. A design may keep a block that has no users. So that subclass
-     * overrides this method, and asks the design to give back the frame's block.
-     */
-    public void beforeAllocation(@PfnNo int frame) {}
-
-    /**
-     * Asks the design to give back each block that has no users, and passes {@code report} a description of each block
-     * that the design keeps. Does nothing here, since this class releases a block when its last user is freed.
-     */
-    public void reclaimIdleBlocks(Consumer<String> report) {}
 
     /** {@code dcache_inval_poc}: discards a block's cached data, which could otherwise overwrite the new tags. */
     protected void invalidateData(@PfnNo int block) {
@@ -410,7 +305,7 @@ public class TagStorage {
             for (int i = 0; i < pages; i++) {
                 invalidateTags(Ids.pfn(head + i));
             }
-            forEachBlock(head, pages, this::release);
+            layout.forEachBlock(head, pages, this::release);
         }
         for (int i = 0; i < pages; i++) {
             frames.setReserved(Ids.pfn(head + i), false);
@@ -459,36 +354,44 @@ public class TagStorage {
         }
     }
 
-    // ---- tags saved by PFN
+    // ---- for a subclass that keeps blocks without users, as HookedTagStorage may
 
-    /** Whether the page has {@code PG_mte_tagged} or tags saved by PFN. */
+    /** Called before any frame is allocated, so that a subclass can give back the frame's block. */
+    public void beforeAllocation(@PfnNo int frame) {}
+
+    /** Gives back each block that has no users, and describes to {@code report} each block for which that fails. */
+    public void reclaimIdleBlocks(Consumer<String> report) {}
+
+    // ---- parked tags
+
+    /** Whether the page has {@code PG_mte_tagged} or parked tags. */
     public boolean tagged(@PfnNo int pfn) {
         return frames.tagged(pfn) || isParked(pfn);
     }
 
-    /** Whether the page's tags are saved ("parked") by PFN, because it has no storage. */
+    /** Whether the page's tags are parked, because it has no storage. */
     public boolean isParked(@PfnNo int pfn) {
-        return isDynamic() && savedTagsByPfn.containsKey(pfn);
+        return isDynamic() && parkedTagsByPfn.containsKey(pfn);
     }
 
-    /** The packed tags saved for a page without tag storage, or null. */
+    /** The parked tags of the page, or null. */
     public byte @Nullable [] savedTags(@PfnNo int pfn) {
-        return isDynamic() ? savedTagsByPfn.get(pfn) : null;
+        return isDynamic() ? parkedTagsByPfn.get(pfn) : null;
     }
 
-    /** {@code mte_save_tags_by_pfn}: saves tags until the page gets tag storage or is freed. Must not sleep or fail. */
+    /** {@code mte_save_tags_by_pfn}: parks tags until the page gets tag storage or is freed. Must not sleep or fail. */
     public void saveTags(@PfnNo int pfn, byte[] packed) {
-        savedTagsByPfn.put(pfn, packed.clone());
+        parkedTagsByPfn.put(pfn, packed.clone());
     }
 
-    /** Frees the tags saved for a page that is being freed. */
+    /** Frees the parked tags of a page that is being freed. */
     protected void freeSavedTags(@PfnNo int pfn) {
-        savedTagsByPfn.remove(pfn);
+        parkedTagsByPfn.remove(pfn);
     }
 
-    /** Restores the saved tags of a page that now has tag storage. */
+    /** Restores the parked tags of a page that now has tag storage. */
     protected void restoreSavedTags(@PfnNo int pfn) {
-        byte[] packed = savedTagsByPfn.remove(pfn);
+        byte[] packed = parkedTagsByPfn.remove(pfn);
         if (packed != null) {
             // Linux's protocol for initialising tags: take PG_mte_lock, write the tags, and set PG_mte_tagged.
             frames.tryTagLock(pfn);
@@ -514,11 +417,11 @@ public class TagStorage {
     // ---- checker queries
 
     /**
-     * Passes {@code report} a description of each leak. Saved tags have leaked if their page is free, or has tag
+     * Passes {@code report} a description of each leak. Parked tags have leaked if their page is free, or has tag
      * storage by now, because they should then have been freed or restored.
      */
     public void leakedTags(Consumer<String> report) {
-        for (int pfn : savedTagsByPfn.keySet().toSortedArray()) {
+        for (int pfn : parkedTagsByPfn.keySet().toSortedArray()) {
             if (frames.isFree(Ids.pfn(pfn)) || hasStorage(Ids.pfn(pfn))) {
                 String why = frames.isFree(Ids.pfn(pfn)) ? "is free" : "has tag storage";
                 report.accept("the saved tags of page p" + pfn + ", which " + why);
@@ -528,8 +431,8 @@ public class TagStorage {
 
     /** Whether any tag storage block is being reserved. */
     public boolean anyClaimed() {
-        for (byte claim : claimed) {
-            if (claim != 0) {
+        for (byte flag : beingReserved) {
+            if (flag != 0) {
                 return true;
             }
         }
@@ -538,44 +441,19 @@ public class TagStorage {
 
     // ---- snapshots
 
-    /** Serialises the block states, then a presence byte and the saved tags for each frame. */
     public void save(Snapshot.Writer out) {
         out.put(users);
-        out.put(claimed);
-        if (users.length == 0) {
-            // The machine has no dynamic tag storage.
-            return;
+        out.put(beingReserved);
+        if (isDynamic) {
+            ParkedTagsSnapshot.save(parkedTagsByPfn, /* frameCount= */ users.length, tagBytes, out);
         }
-        // One entry for each frame: a byte that is 1 if the frame has saved tags, and then those tags.
-        byte[] entries = new byte[users.length * snapshotEntryBytes()];
-        savedTagsByPfn.forEachKeyValue((pfn, packed) -> {
-            int at = pfn * snapshotEntryBytes();
-            entries[at] = 1;
-            System.arraycopy(packed, 0, entries, at + 1, tagBytes);
-        });
-        out.put(entries);
-    }
-
-    /** The size of one frame's entry in a snapshot: a byte that says whether tags are saved, and those tags. */
-    private int snapshotEntryBytes() {
-        return 1 + tagBytes;
     }
 
     public void load(Snapshot.Reader in) {
         in.get(users);
-        in.get(claimed);
-        if (users.length == 0) {
-            // The machine has no dynamic tag storage.
-            return;
-        }
-        byte[] entries = new byte[users.length * snapshotEntryBytes()];
-        in.get(entries);
-        savedTagsByPfn.clear();
-        for (int pfn = 0; pfn < users.length; pfn++) {
-            int at = pfn * snapshotEntryBytes();
-            if (entries[at] != 0) {
-                savedTagsByPfn.put(pfn, Arrays.copyOfRange(entries, at + 1, at + 1 + tagBytes));
-            }
+        in.get(beingReserved);
+        if (isDynamic) {
+            ParkedTagsSnapshot.load(parkedTagsByPfn, /* frameCount= */ users.length, tagBytes, in);
         }
     }
 }

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.ArchHooks;
-import dev.pagetwin.impl.arch.contpte.ContpteTables;
+import dev.pagetwin.impl.arch.contpte.ContpteUnderTest;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.Cpu;
@@ -30,7 +30,7 @@ import java.util.List;
  * accessor to include that flush, so this class adds it. Whenever Java does such work in place of the C code, the test
  * report gets a note, called a {@link Substitution}.
  */
-final class TablesInC extends ContpteTables {
+final class TablesInC extends ContpteUnderTest {
     /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
     private static final int WASM_PAGES = 3;
 
@@ -165,7 +165,7 @@ final class TablesInC extends ContpteTables {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
-        // The C function returns whether any PTE was young. checkingYoung runs it, and verifies that answer.
+        // The C function returns whether any PTE was young.
         checkingYoung(mm, va, count, () -> inC.clearFlushYoungPtes.call(mm, va, count) != 0);
     }
 

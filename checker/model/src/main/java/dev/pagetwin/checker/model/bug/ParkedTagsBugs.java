@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * Bugs in <i>parking</i> tags. With dynamic tag storage, the RAM for a page's tags may hold other data until the kernel
  * reserves it. Swap-in or migration can bring tags for a page before that reservation. The kernel then parks the tags:
- * {@code saveTags} keeps them under the page's PFN, and {@code restoreSavedTags} writes them after the reservation.
+ * {@code parkTags} keeps them under the page's PFN, and {@code restoreParkedTags} writes them after the reservation.
  *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *

@@ -265,7 +265,7 @@ final class StorageBugs {
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
-                            // visit() tests each block that the folio uses: are all its users pages of this folio?
+                            // In each block that the folio uses, are all users pages of this folio?
                             boolean isLastUser = visit(
                                     frames.head(pfn),
                                     frames.pages(pfn),

@@ -49,7 +49,7 @@ final class StoreBugs {
             mteBug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSpilled(/* pages= */ 0) {
-                        // With pages = 0, all saved tags go to the file. stage() should read them back into memory.
+                        // With pages = 0, all saved tags go to the file. A prefetch should read them back.
                         @Override
                         protected void stage(int slot) {}
                     }),

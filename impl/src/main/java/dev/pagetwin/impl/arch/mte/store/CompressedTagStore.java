@@ -28,13 +28,16 @@ public final class CompressedTagStore implements SavedTagStore {
     private static final int INLINE = 1;
     private static final int IN_SLAB = 2;
 
+    /** What the index returns for a key without saved tags. */
+    private static final long ABSENT = 0;
+
     private final int tagBytes;
     private final TagRuns codec;
 
     /** A slab for each size class that is smaller than the raw tags. */
-    private final Slab[] classes;
+    private final Slab[] classSlabs;
 
-    /** The slab for raw tags. Its size class is {@code classes.length}. */
+    /** The slab for raw tags. Its size class is {@code classSlabs.length}. */
     private final Slab raw;
     private final SlotIndex index = new SlotIndex();
 
@@ -50,7 +53,7 @@ public final class CompressedTagStore implements SavedTagStore {
     public CompressedTagStore(int tagBytes, TagRuns codec) {
         this.tagBytes = tagBytes;
         this.codec = codec;
-        this.classes = Arrays.stream(SIZES)
+        this.classSlabs = Arrays.stream(SIZES)
                 .filter(size -> size < tagBytes)
                 .mapToObj(Slab::new)
                 .toArray(Slab[]::new);
@@ -59,7 +62,7 @@ public final class CompressedTagStore implements SavedTagStore {
 
     @Override
     public boolean put(long key, byte[] packed) {
-        // measure() returns the size of the encoding. The codec remembers the tags, for inline() or write() to encode.
+        // The codec remembers these tags, and encodes them once we know where the encoding goes.
         int bits = codec.measure(packed);
         long value = bits <= INLINE_BITS ? storeInline() : storeInSlab(packed, bits);
         long oldValue = index.put(key, value);
@@ -80,9 +83,9 @@ public final class CompressedTagStore implements SavedTagStore {
      */
     private long storeInSlab(byte[] packed, int bits) {
         int size = (bits + Byte.SIZE - 1) / Byte.SIZE;
-        // Find the smallest class that fits. If none does, sizeClass ends at classes.length, which means "raw".
+        // Find the smallest class that fits. If none does, sizeClass ends at classSlabs.length, which means "raw".
         int sizeClass = 0;
-        while (sizeClass < classes.length && classes[sizeClass].objectBytes() < size) {
+        while (sizeClass < classSlabs.length && classSlabs[sizeClass].objectBytes() < size) {
             sizeClass++;
         }
         Slab slab = slab(sizeClass);
@@ -100,7 +103,7 @@ public final class CompressedTagStore implements SavedTagStore {
     }
 
     private Slab slab(int sizeClass) {
-        return sizeClass == classes.length ? raw : classes[sizeClass];
+        return sizeClass == classSlabs.length ? raw : classSlabs[sizeClass];
     }
 
     private Slab slabOf(long value) {
@@ -112,11 +115,11 @@ public final class CompressedTagStore implements SavedTagStore {
         return (int) (value >>> OBJECT_SHIFT);
     }
 
-    /** Frees what an index value refers to. The value 0 refers to nothing. */
+    /** Frees what an index value refers to. */
     private void release(long value) {
         if ((value & KIND_MASK) == IN_SLAB) {
             slabOf(value).free(objectOf(value));
-        } else if (value != 0) {
+        } else if (value != ABSENT) {
             inlined--;
         }
     }
@@ -129,8 +132,7 @@ public final class CompressedTagStore implements SavedTagStore {
     @Override
     public boolean get(long key, byte[] packedOut) {
         long value = index.get(key);
-        boolean isAbsent = value == 0;
-        if (isAbsent) {
+        if (value == ABSENT) {
             return false;
         }
         if ((value & KIND_MASK) == INLINE) {
@@ -155,7 +157,7 @@ public final class CompressedTagStore implements SavedTagStore {
     @Override
     public void clear() {
         index.clear();
-        Arrays.stream(classes).forEach(Slab::clear);
+        Arrays.stream(classSlabs).forEach(Slab::clear);
         raw.clear();
         inlined = 0;
     }
@@ -173,7 +175,7 @@ public final class CompressedTagStore implements SavedTagStore {
     @Override
     public int allocated() {
         int count = inlined + raw.allocated();
-        for (Slab slab : classes) {
+        for (Slab slab : classSlabs) {
             count += slab.allocated();
         }
         return count;

@@ -32,7 +32,7 @@ final class SlotIndex {
     private @Nullable Table[] tables = new Table[DEVICES];
 
     private int size;
-    private int nodes;
+    private int nodeCount;
 
     /** The bitmaps and nodes of one swap device, by node number. A node without keys is null. */
     private static final class Table {
@@ -100,7 +100,7 @@ final class SlotIndex {
         if (node == null) {
             node = new long[NODE_SIZE];
             table.nodes[number] = node;
-            nodes++;
+            nodeCount++;
         }
         table.present[number] |= bit(key);
         long old = node[position(key)];
@@ -131,7 +131,7 @@ final class SlotIndex {
         table.present[number] &= ~bit(key);
         if (table.present[number] == 0) {
             table.nodes[number] = null;
-            nodes--;
+            nodeCount--;
         } else if (node != null) {
             node[position(key)] = 0;
         }
@@ -141,12 +141,12 @@ final class SlotIndex {
     void clear() {
         tables = new Table[DEVICES];
         size = 0;
-        nodes = 0;
+        nodeCount = 0;
     }
 
     /** The number of nodes that take up memory. */
     int nodes() {
-        return nodes;
+        return nodeCount;
     }
 
     /** The number of keys present. */

@@ -46,7 +46,7 @@ class BulkSeededBugsTest {
             bulk/Bulk | granule = 0; granule < granules; | granule = 0; granule < granules - 1;
             arch/mte/store/Slab | chunks[object >>> objectsPerChunkLog2] | chunks[0]
             arch/mte/store/Slab | Arrays.copyOf(chunks, | Arrays.copyOf(new byte[0][],
-            arch/mte/store/Slab | INT.get(chunk(object), | INT.get(chunk(0),
+            arch/mte/store/Slab | LINK.get(chunk(object), | LINK.get(chunk(0),
             arch/mte/store/SlabTagStore | slab.free(object); | ''
             arch/mte/store/CompressedTagStore | begin + slab.objectBytes(), (byte) 0 | begin + size, (byte) 0
             """)

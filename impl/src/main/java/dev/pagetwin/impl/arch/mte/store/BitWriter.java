@@ -1,0 +1,38 @@
+package dev.pagetwin.impl.arch.mte.store;
+
+/** Writes a sequence of bits into a byte array, filling each byte from its lowest bit. Can be used again and again. */
+final class BitWriter {
+    /** The bits that were appended, but do not fill a byte yet. */
+    private long pendingBits;
+
+    private int pendingBitCount;
+
+    /** The index of the next output byte. */
+    private int writeAt;
+
+    /** Starts a new sequence at this index of the output. */
+    void startAt(int at) {
+        pendingBits = 0;
+        pendingBitCount = 0;
+        writeAt = at;
+    }
+
+    /** Appends the low {@code width} bits of the value, and writes each byte that is complete. */
+    void append(byte[] out, int value, int width) {
+        pendingBits |= (long) value << pendingBitCount;
+        pendingBitCount += width;
+        while (pendingBitCount >= Byte.SIZE) {
+            out[writeAt++] = (byte) pendingBits;
+            pendingBits >>>= Byte.SIZE;
+            pendingBitCount -= Byte.SIZE;
+        }
+    }
+
+    /** Writes the last byte if it is incomplete, padded with zeroes. */
+    void finish(byte[] out) {
+        for (; pendingBitCount > 0; pendingBitCount -= Byte.SIZE) {
+            out[writeAt++] = (byte) pendingBits;
+            pendingBits >>>= Byte.SIZE;
+        }
+    }
+}

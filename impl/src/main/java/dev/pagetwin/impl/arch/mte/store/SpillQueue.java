@@ -1,0 +1,82 @@
+package dev.pagetwin.impl.arch.mte.store;
+
+/**
+ * The keys whose tags {@link SpillingTagStore} has only in memory, oldest first. That is the order in which their tags
+ * will spill to the file.
+ *
+ * <p>Each added key gets the next <em>position</em>, by which it can be removed again. A key that is removed from the
+ * middle leaves a gap, so that the other keys keep their positions. Positions only grow, but the keys lie in a ring
+ * buffer whose size is a power of two. For example, with 16 elements, position 18 is in element 2.
+ */
+final class SpillQueue {
+    private static final long GAP = -1;
+    private static final int INITIAL_CAPACITY = 16;
+
+    private long[] keys = new long[INITIAL_CAPACITY];
+
+    /** The position of the oldest key. */
+    private long first;
+
+    /** The position that the next key will get. */
+    private long next;
+
+    /** The number of keys, without the gaps. */
+    private int size;
+
+    /** Appends a key and returns its position. If other keys must move to make room, updates {@code index}. */
+    long add(long key, SlotIndex index) {
+        if (next - first == keys.length) {
+            compact(index);
+        }
+        keys[ringIndex(next)] = key;
+        size++;
+        return next++;
+    }
+
+    /** The index in the ring buffer of a position. */
+    private int ringIndex(long position) {
+        // The position modulo the buffer's size.
+        return (int) position & (keys.length - 1);
+    }
+
+    /** Closes the gaps, and updates the positions in the index. Doubles the buffer if it stays over half full. */
+    private void compact(SlotIndex index) {
+        boolean isOverHalfFull = size * 2 > keys.length;
+        int capacity = isOverHalfFull ? keys.length * 2 : keys.length;
+        long[] compacted = new long[capacity];
+        int kept = 0;
+        for (long position = first; position < next; position++) {
+            long key = keys[ringIndex(position)];
+            if (key != GAP) {
+                index.put(key, RecordLocation.memoryOnly(kept));
+                compacted[kept++] = key;
+            }
+        }
+        keys = compacted;
+        first = 0;
+        next = kept;
+    }
+
+    void remove(long position) {
+        keys[ringIndex(position)] = GAP;
+        size--;
+        // Skip the gaps at the front, so that "first" is the position of a key again.
+        while (first < next && keys[ringIndex(first)] == GAP) {
+            first++;
+        }
+    }
+
+    long oldest() {
+        return keys[ringIndex(first)];
+    }
+
+    int size() {
+        return size;
+    }
+
+    void clear() {
+        first = 0;
+        next = 0;
+        size = 0;
+    }
+}

@@ -1,0 +1,145 @@
+package dev.pagetwin.impl.arch.tagstorage;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.TagRegion;
+import dev.pagetwin.spec.id.PfnNo;
+import java.util.function.Function;
+
+/**
+ * Knows which frames can hold the MTE tags of which pages. These frames are grouped in <em>blocks</em>, each named by
+ * its first PFN. A block stores the tags of a fixed range of data pages. Firmware describes the layout as a list of
+ * {@link TagRegion}s, each of which pairs a range of data pages with its blocks. The layout never changes.
+ */
+public final class BlockLayout {
+    private static final int NO_REGION = -1;
+
+    private final TagRegion[] regions;
+
+    /** For each region, the calculator of which blocks hold the tags of which pages. */
+    private final BlockRange[] blockRanges;
+
+    /** The index in {@link #regions} of each data frame, or {@link #NO_REGION}. Empty without dynamic tag storage. */
+    private final int[] regionOfFrame;
+
+    /** The block that each frame of tag storage lies in; {@link Ids#NO_PFN} for other frames. */
+    private final @PfnNo int[] blockOfFrame;
+
+    /** A test of one block that holds tags of a range of pages. */
+    public interface BlockTest {
+        /** Whether the block passes. {@code pagesInBlock} pages of the range have their tags in it. */
+        boolean passes(@PfnNo int block, int pagesInBlock);
+    }
+
+    /** An action on one block that holds tags of a range of pages. */
+    interface BlockAction {
+        /** {@code pagesInBlock} pages of the range have their tags in the block. */
+        void apply(@PfnNo int block, int pagesInBlock);
+    }
+
+    /** @param range creates the calculator of which blocks hold the tags of which pages of a region */
+    BlockLayout(Geometry geometry, Function<TagRegion, BlockRange> range) {
+        regions = geometry.regions().toArray(new TagRegion[0]);
+        blockRanges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
+        int frameCount = regions.length == 0 ? 0 : geometry.frames();
+        regionOfFrame = new int[frameCount];
+        blockOfFrame = new @PfnNo int[frameCount];
+        for (int i = 0; i < frameCount; i++) {
+            regionOfFrame[i] = NO_REGION;
+            blockOfFrame[i] = Ids.NO_PFN;
+        }
+        for (int regionIndex = 0; regionIndex < regions.length; regionIndex++) {
+            TagRegion region = regions[regionIndex];
+            for (int i = 0; i < region.memPages(); i++) {
+                regionOfFrame[region.memStart() + i] = regionIndex;
+            }
+            for (int i = 0; i < region.tagPages(); i++) {
+                int frame = region.tagStart() + i;
+                int framesPerBlock = region.block();
+                int offsetInBlock = i % framesPerBlock;
+                blockOfFrame[frame] = Ids.pfn(frame - offsetInBlock);
+            }
+        }
+    }
+
+    /** Whether some region has this frame as a data page. */
+    boolean isDataPage(@PfnNo int pfn) {
+        return regionOfFrame[pfn] != NO_REGION;
+    }
+
+    /** The block that the frame lies in, or {@link Ids#NO_PFN}. */
+    @PfnNo
+    int blockAround(@PfnNo int frame) {
+        return blockOfFrame[frame];
+    }
+
+    /** Whether the frame exists and lies in this block. */
+    boolean isInBlock(int frame, @PfnNo int block) {
+        return frame < blockOfFrame.length && blockOfFrame[frame] == block;
+    }
+
+    /**
+     * Tests, in order, the blocks that hold the tags of {@code pages} pages from {@code pfn}. The pages may span
+     * several regions. Stops and returns false if a block fails the test, or if a page has no block.
+     */
+    boolean allBlocksPass(@PfnNo int pfn, int pages, BlockTest test) {
+        for (int nextPage = pfn; nextPage < pfn + pages; ) {
+            int regionIndex = regionOfFrame[nextPage];
+            if (regionIndex == NO_REGION) {
+                return false;
+            }
+            // The part of the range that lies in this region.
+            int regionEnd = regions[regionIndex].memStart() + regions[regionIndex].memPages();
+            int pagesInRegion = Math.min(pfn + pages, regionEnd) - nextPage;
+            BlockRange range = blockRanges[regionIndex];
+            boolean regionHasAllBlocks = range.fits(nextPage, pagesInRegion);
+            if (!regionHasAllBlocks) {
+                return false;
+            }
+            // BlockRange numbers the blocks of a region from 0, whereas the test gets a block's first PFN.
+            int firstNumber = range.first(nextPage);
+            for (int number = firstNumber; number < firstNumber + range.count(nextPage, pagesInRegion); number++) {
+                int blockPfn = range.start(number);
+                boolean isBeyondMemory = blockPfn >= blockOfFrame.length;
+                if (isBeyondMemory) {
+                    return false;
+                }
+                int pagesInBlock = range.users(nextPage, pagesInRegion, number);
+                if (!test.passes(Ids.pfn(blockPfn), pagesInBlock)) {
+                    return false;
+                }
+            }
+            nextPage += pagesInRegion;
+        }
+        return true;
+    }
+
+    /** Applies an action to the blocks that {@link #allBlocksPass} would test. */
+    void forEachBlock(@PfnNo int pfn, int pages, BlockAction action) {
+        allBlocksPass(pfn, pages, (block, pagesInBlock) -> {
+            action.apply(block, pagesInBlock);
+            return true;
+        });
+    }
+
+    /**
+     * Among the blocks of these pages, the block that follows the block {@code after}, or the first block if that is
+     * {@link Ids#NO_PFN}. Returns {@link Ids#NO_PFN} if no block follows.
+     */
+    @PfnNo
+    int nextBlock(@PfnNo int pfn, int pages, @PfnNo int after) {
+        // Skip the blocks up to and including "after", and stop at the next block. The two variables are arrays so that
+        // the lambda can assign to them.
+        int[] found = {Ids.NO_PFN};
+        boolean[] wantsNextBlock = {after == Ids.NO_PFN};
+        allBlocksPass(pfn, pages, (block, pagesInBlock) -> {
+            if (wantsNextBlock[0]) {
+                found[0] = block;
+                return false;
+            }
+            wantsNextBlock[0] = block == after;
+            return true;
+        });
+        return Ids.pfn(found[0]);
+    }
+}

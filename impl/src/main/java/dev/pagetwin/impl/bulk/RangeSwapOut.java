@@ -1,0 +1,133 @@
+package dev.pagetwin.impl.bulk;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.KernelPaths;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+
+/**
+ * Swaps out the pages of an address range, with the same result as the kernel steps that {@link Bulk#swapOut} lists.
+ *
+ * <p>The next PTEs are first offered to a <em>fast path</em>, which handles a <em>run</em> of similar PTEs and returns
+ * their number. If that is 0, one page is handled on its own. {@code mm} is the number of an address space, and
+ * {@code va} a virtual page number.
+ */
+final class RangeSwapOut {
+    /** The single steps of the kernel. */
+    private final KernelPaths steps;
+
+    /** The kernel's state. {@code k.mms} has the page tables. */
+    private final Core k;
+
+    private final FastPathPermission fastPaths;
+    private final SwapOutRuns swapOutRuns;
+
+    /** Where the search for a free swap slot resumes. */
+    private int slotCursor;
+
+    RangeSwapOut(KernelPaths steps, Core k, FastPathPermission fastPaths, SwapOutRuns swapOutRuns) {
+        this.steps = steps;
+        this.k = k;
+        this.fastPaths = fastPaths;
+        this.swapOutRuns = swapOutRuns;
+    }
+
+    long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
+        if (va + len > k.geometry.vas()) {
+            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
+        }
+        slotCursor = firstSlot;
+        int last = va + len - 1;
+        @VpnNo int at = k.mms.firstWithPage(mm, va, last);
+        while (at != Ids.NO_VPN) {
+            int handled = trySwapOutRun(mm, at, last - at + 1);
+            if (handled == 0) {
+                long pte = k.mms.pte(mm, at);
+                if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
+                    swapOutPage(mm, at, PteCodec.pfn(pte));
+                }
+                handled = 1;
+            }
+            at = nextWithPage(mm, at + handled, last);
+        }
+        return ResultCode.OK;
+    }
+
+    /** The first present PTE or migration entry in a range that may be empty, or {@link Ids#NO_VPN}. */
+    private @VpnNo int nextWithPage(int mm, int first, int last) {
+        return first > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, first, last);
+    }
+
+    /** Offers the PTEs from {@code va} to the fast path. Returns how many it has swapped out. */
+    private int trySwapOutRun(int mm, @VpnNo int va, int max) {
+        if (!fastPaths.isGranted()) {
+            return 0;
+        }
+        @SlotNo int slot = nextFreeSlot();
+        if (slot == Ids.NO_SLOT) {
+            return 0;
+        }
+        int handled = swapOutRuns.swapOutRun(mm, va, max, slot);
+        slotCursor += handled;
+        return handled;
+    }
+
+    /**
+     * Swaps out one page that is not part of a run. Tries a second fast path, for single pages, and otherwise takes the
+     * steps that {@link Bulk#swapOut} lists.
+     */
+    private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
+        @SlotNo int slot = nextFreeSlot();
+        // permitsReclaim() means that no system call in progress holds a page table lock.
+        boolean canTryFastPath = slot != Ids.NO_SLOT && fastPaths.isGranted() && swapOutRuns.permitsReclaim(mm);
+        boolean swappedOut = canTryFastPath && swapOutRuns.swapOut(mm, va, slot);
+        if (swappedOut) {
+            return;
+        }
+        long isolateResult =
+                k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
+        if (isolateResult != ResultCode.OK) {
+            return;
+        }
+        // dupFails and FailNth can inject failures of swap_duplicate and of memory allocations. None is injected here.
+        long unmapResult = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER);
+        boolean canDrop = unmapResult == ResultCode.OK && k.frames.mapcount(pfn) == 0;
+        if (canDrop && k.frames.dirty(pfn)) {
+            canDrop = tryWriteBack(pfn);
+        }
+        if (canDrop) {
+            steps.reclaim.drop(pfn, /* busy= */ false);
+        } else {
+            steps.reclaim.putback(pfn);
+        }
+    }
+
+    /** Writes an isolated page to swap, and waits for the write. Returns whether the page can now be dropped. */
+    private boolean tryWriteBack(@PfnNo int pfn) {
+        long result = steps.reclaim.writeback(pfn, FailNth.NEVER);
+        if (result != ResultCode.OK || k.frames.isFree(pfn)) {
+            return false;
+        }
+        boolean isStillBeingWritten = k.frames.writeback(pfn);
+        if (!isStillBeingWritten) {
+            return true;
+        }
+        // The device is asynchronous, so reclaim has let go of the page. End the write, and isolate the page again.
+        steps.reclaim.endWriteback(pfn);
+        return steps.reclaim.isolate(pfn) == ResultCode.OK;
+    }
+
+    /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
+    private @SlotNo int nextFreeSlot() {
+        while (slotCursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(slotCursor))) {
+            slotCursor++;
+        }
+        return slotCursor < k.geometry.slots() ? Ids.slot(slotCursor) : Ids.NO_SLOT;
+    }
+}
