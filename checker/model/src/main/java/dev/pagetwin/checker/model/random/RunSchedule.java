@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.random;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.PresetVariants;
+import dev.pagetwin.checker.model.random.ScheduleProgress.RunCounts;
 import dev.pagetwin.checker.model.random.generate.ActivityRun;
 import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
@@ -24,28 +25,21 @@ import java.util.stream.IntStream;
  * implementation under test). So the command line, the workers of a cluster and a user's JUnit tests all execute the
  * same runs. Thread-safe.
  *
- * <p>Each run has a <em>preset</em>: a machine size with a set of allowed operations. There are four kinds of run, and
- * {@link #planRun} picks the first kind that is due:
+ * <p>Each run has a <em>preset</em>: a machine size with a set of allowed operations. There are four kinds of run:
  *
  * <ol>
  *   <li>A <em>replay</em> repeats the steps that expose a <em>seeded bug</em>, one of the known bugs that pagetwin
  *       keeps as tests. All replays come first.
- *   <li>A {@link StressRun} is a long run on a machine of realistic size. One pass through all these machines is a
- *       <em>lap</em>.
+ *   <li>A {@link StressRun} is a long run on a machine of realistic size. {@link StressLaps} says when these are due.
  *   <li>An {@link ExhaustiveRun} works through a fixed list of cases, such as all points at which a call can be
- *       interrupted. Each exhaustive run is due once, early in the search.
- *   <li>A <em>short run</em> uses a small machine. Most runs are of this kind. Some are <em>mutants</em>, which vary
- *       the steps of an earlier short run: see {@link MutantPlanner}. The {@link ShortRunPlanner} plans the others,
- *       such as the <em>fresh</em> runs, whose steps are all random.
+ *       interrupted. Each is due once, early in the search.
+ *   <li>All other runs are <em>short runs</em> on small machines. Some are <em>mutants</em>, which vary the steps of
+ *       an earlier short run. The {@link ShortRunPlanner} plans the rest.
  * </ol>
- *
- * <p>When it decides whether a kind is due, {@link #planRun} does not count the runs of the kinds listed above it. For
- * example, suppose that 60 replays and 4 stress runs precede run 100. Then the number 100 - 60 - 4 = 36 decides whether
- * run 100 is an exhaustive run.
  */
 public final class RunSchedule {
-    /** One in so many short runs mutates an earlier one. */
-    private static final int MUTATED_ONE_IN = 4;
+    /** The short runs that are mutants. */
+    private static final EveryNth MUTANTS = EveryNth.lastOfEvery(4);
 
     /** The step limit of a short run. A run that begins with given steps, such as a replay, gets this many more. */
     static final int MAX_SHORT_STEPS = 600;
@@ -71,6 +65,7 @@ public final class RunSchedule {
     /** The preset and the steps of each seeded bug that applies to the design. */
     private final List<RunStart> replayStarts;
 
+    private final RunStartPlanner startPlanner;
     private final ShortRunPlanner shortRunPlanner;
 
     /** Picks the CPU model of a run, such as whether the hardware sets the dirty bit. */
@@ -85,10 +80,10 @@ public final class RunSchedule {
      * Whether there are mutants. A mutant may use operations that its parent's preset does not allow, so there are no
      * mutants if the user has chosen the presets.
      */
-    private final boolean mutates;
+    private final boolean hasMutants;
 
     /**
-     * Plans a search of only fresh runs in one preset, which is used exactly as it is given.
+     * Plans a search whose runs all take random steps from boot, in one preset that is used exactly as it is given.
      *
      * @throws BadInput if the preset does not apply to the design
      */
@@ -120,7 +115,7 @@ public final class RunSchedule {
      * Plans a search. Presets and seeded bugs that do not apply to the design are left out.
      *
      * @param presets if these are the default presets, {@link Presets#forRandomTests}, the search has all kinds of run.
-     *     Otherwise it has only replays and fresh runs
+     *     Otherwise it has only replays, and runs of random steps from boot
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns) {
@@ -137,7 +132,7 @@ public final class RunSchedule {
      * Collects the sources of runs that apply to the design.
      *
      * @param usesPresetsAsGiven whether runs keep their preset's sizes and CPU, instead of choosing among variants
-     * @param isFullSearch whether the search has all kinds of run, or only replays and fresh runs
+     * @param isFullSearch whether the search has all kinds of run, or only replays and runs of random steps from boot
      */
     private RunSchedule(
             Design design,
@@ -146,20 +141,20 @@ public final class RunSchedule {
             List<SeededBugRun> bugRuns,
             boolean usesPresetsAsGiven,
             boolean isFullSearch) {
+        this.design = design;
+        this.compare = compare;
+        this.hasMutants = isFullSearch;
+        this.cpuChooser = new CpuChooser(design, /* varies= */ !usesPresetsAsGiven);
+        this.startPlanner = new RunStartPlanner(design, compare, cpuChooser);
+
         // The variants of a preset differ in their numbers of tag values and granules.
         Function<Preset, List<Preset>> variants =
                 preset -> usesPresetsAsGiven ? List.of(preset) : PresetVariants.forRandomRuns(preset, design);
-        this.cpuChooser = new CpuChooser(design, /* varies= */ !usesPresetsAsGiven);
-        this.mutates = isFullSearch;
-
-        this.design = design;
-        this.compare = compare;
-        List<RunStart> freshStarts = DesignPresets.supportedBy(presets, design).stream()
+        List<RunStart> startsAtBoot = DesignPresets.supportedBy(presets, design).stream()
                 .map(preset -> new RunStart(preset, /* ops= */ List.of(), variants.apply(preset)))
                 .toList();
         this.replayStarts = RunStart.ofSeededBugs(design, bugRuns, variants);
-        this.shortRunPlanner =
-                new ShortRunPlanner(design, compare, cpuChooser, freshStarts, replayStarts, variants, isFullSearch);
+        this.shortRunPlanner = new ShortRunPlanner(startPlanner, startsAtBoot, replayStarts, variants, isFullSearch);
         this.stressLaps = new StressLaps(design, /* isEnabled= */ isFullSearch);
         this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
     }
@@ -177,7 +172,7 @@ public final class RunSchedule {
         return compare;
     }
 
-    /** The presets of the fresh runs. */
+    /** The presets of the runs that take random steps from boot. */
     public List<Preset> presets() {
         return shortRunPlanner.presets();
     }
@@ -196,29 +191,39 @@ public final class RunSchedule {
         if (number < replayCount()) {
             return BugReplayPlanner.plan(design, compare, replayStarts.get((int) number));
         }
-        long afterReplays = number - replayCount();
-        // This run is a stress run if including it raises the count of stress runs.
-        long stressRuns = stressLaps.stressRunsAmongFirst(afterReplays);
-        boolean isStressRunDue = stressLaps.stressRunsAmongFirst(afterReplays + 1) > stressRuns;
-        if (isStressRunDue) {
-            return planStressRun(stressRuns, seed);
+        // The run is of the kind whose count it raises.
+        RunCounts before = countKindsAmongFirst(number);
+        RunCounts after = countKindsAmongFirst(number + 1);
+        if (after.stressRuns() > before.stressRuns()) {
+            return planStressRun(before.stressRuns(), seed);
         }
-        long nonStressRuns = afterReplays - stressRuns;
-        long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
-        boolean isExhaustiveRunDue = exhaustiveRunsBefore(nonStressRuns + 1) > exhaustiveDone;
-        if (isExhaustiveRunDue) {
-            return planExhaustiveRun(exhaustiveDone);
+        if (after.exhaustiveRuns() > before.exhaustiveRuns()) {
+            return planExhaustiveRun(before.exhaustiveRuns());
         }
-        long shortRuns = nonStressRuns - exhaustiveDone;
-        if (!mutates) {
-            return shortRunPlanner.plan(shortRuns, seed);
+        long shortRunIndex = before.shortRuns();
+        if (!hasMutants) {
+            return shortRunPlanner.plan(shortRunIndex, seed);
         }
-        boolean isMutantDue = ShortRunPlanner.isLastOfEvery(MUTATED_ONE_IN, shortRuns);
-        if (isMutantDue) {
-            return new MutantPlanner(this, shortRunPlanner.testsRejections()).plan(number, seed);
+        if (MUTANTS.selects(shortRunIndex)) {
+            return new MutantPlanner(this, startPlanner.testsRejections()).plan(number, seed);
         }
-        long mutantsBefore = shortRuns / MUTATED_ONE_IN;
-        return shortRunPlanner.plan(shortRuns - mutantsBefore, seed);
+        return shortRunPlanner.plan(MUTANTS.othersBefore(shortRunIndex), seed);
+    }
+
+    /** Counts the runs of each kind among the first {@code runs} runs. Each kind takes its share of what is left. */
+    private RunCounts countKindsAmongFirst(long runs) {
+        long replays = Math.min(runs, replayCount());
+        long stressRuns = stressLaps.stressRunsAmongFirst(runs - replays);
+        long remaining = runs - replays - stressRuns;
+        long exhaustive = exhaustiveRunsAmongFirst(remaining);
+        return new RunCounts(replays, stressRuns, exhaustive, /* shortRuns= */ remaining - exhaustive);
+    }
+
+    /** How many of the first {@code runs} runs are exhaustive. {@code runs} counts no replays and no stress runs. */
+    private long exhaustiveRunsAmongFirst(long runs) {
+        int total = exhaustiveRuns.size();
+        int span = Math.max(total, EXHAUSTIVE_RUN_SPAN);
+        return Math.min(total, runs * total / span);
     }
 
     /**
@@ -235,20 +240,11 @@ public final class RunSchedule {
      */
     PlannedRun planRetry(long number, long seed) {
         boolean isStressRunDue = hasStressRuns() && number % RETRIES_PER_STRESS_RUN == 0;
-        long stressTurn = number / RETRIES_PER_STRESS_RUN;
+        long stressRunIndex = number / RETRIES_PER_STRESS_RUN;
         if (isStressRunDue) {
-            return planStressRun(stressTurn, seed);
+            return planStressRun(stressRunIndex, seed);
         }
-        return shortRunPlanner.plan(number - stressTurn, seed);
-    }
-
-    /**
-     * How many of the first {@code nonStressRuns} runs are exhaustive runs. Replays and stress runs are not counted.
-     */
-    private long exhaustiveRunsBefore(long nonStressRuns) {
-        int total = exhaustiveRuns.size();
-        int span = Math.max(total, EXHAUSTIVE_RUN_SPAN);
-        return Math.min(total, nonStressRuns * total / span);
+        return shortRunPlanner.plan(number - stressRunIndex, seed);
     }
 
     /** A search has stress runs unless the user has named its presets. */
@@ -256,12 +252,11 @@ public final class RunSchedule {
         return stressLaps.runsPerLap() > 0;
     }
 
-    /** Plans the exhaustive run that follows {@code turn} other exhaustive runs. */
-    private PlannedRun planExhaustiveRun(long turn) {
-        int index = (int) (turn * PRIME_STRIDE % exhaustiveRuns.size());
-        ExhaustiveRun cases = exhaustiveRuns.get(index);
+    /** Plans the exhaustive run that follows {@code index} other exhaustive runs. */
+    private PlannedRun planExhaustiveRun(long index) {
+        ExhaustiveRun exhaustive = exhaustiveRuns.get((int) (index * PRIME_STRIDE % exhaustiveRuns.size()));
         return new PlannedRun(
-                PlannedRun.Origin.EXHAUSTIVE, design, compare, cases.preset(), MAX_STRESS_STEPS, cases::run);
+                PlannedRun.Origin.EXHAUSTIVE, design, compare, exhaustive.preset(), MAX_STRESS_STEPS, exhaustive::run);
     }
 
     /**
@@ -271,20 +266,19 @@ public final class RunSchedule {
      */
     public PlannedRun planStressRun(Predicate<Preset> wanted, long seed) {
         return IntStream.range(0, stressLaps.runsPerLap())
-                .mapToObj(turn -> planStressRun(turn, seed))
+                .mapToObj(index -> planStressRun(index, seed))
                 .filter(stressRun -> wanted.test(stressRun.preset()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    /** Plans the stress run that follows {@code turn} other stress runs. */
-    private PlannedRun planStressRun(long turn, long seed) {
-        StressSize size = stressLaps.sizeOfRun(turn);
-        // The first lap keeps the preset's own CPU model, which is the strictest. Later laps draw a random model. They
-        // draw it from ~seed, so that it is independent of the steps, which are drawn from the seed.
-        Preset preset = turn < stressLaps.runsPerLap()
-                ? size.preset()
-                : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
+    /** Plans the stress run that follows {@code index} other stress runs. */
+    private PlannedRun planStressRun(long index, long seed) {
+        StressSize size = stressLaps.sizeOfRun(index);
+        // The first pass through the machines keeps each preset's own CPU model, which is the strictest. Later passes
+        // draw a random model. They use ~seed, to be independent of the steps, which are drawn from the seed.
+        boolean isFirstPass = index < stressLaps.runsPerLap();
+        Preset preset = isFirstPass ? size.preset() : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
         // The run uses the design's own settings for when tags are saved and zeroed.
         Preset fittedToDesign = DesignPresets.withProfileOfDesign(preset, design);
         return new PlannedRun(
@@ -303,13 +297,7 @@ public final class RunSchedule {
 
     /** Summarises what a search has tested once it has executed the first {@code runs} runs of this schedule. */
     public ScheduleProgress progressAfter(long runs) {
-        long afterReplays = Math.max(0, runs - replayCount());
-        long stressRuns = stressLaps.stressRunsAmongFirst(afterReplays);
-        long nonStressRuns = afterReplays - stressRuns;
-        long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
-        long shortRuns = nonStressRuns - exhaustiveDone;
-        ScheduleProgress.RunCounts done =
-                new ScheduleProgress.RunCounts(Math.min(runs, replayCount()), stressRuns, exhaustiveDone, shortRuns);
-        return new ScheduleProgress(done, replayCount(), stressLaps, exhaustiveRuns, shortRunPlanner.sweepCount());
+        return new ScheduleProgress(
+                countKindsAmongFirst(runs), replayCount(), stressLaps, exhaustiveRuns, shortRunPlanner.sweepCount());
     }
 }

@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * test runs. A {@link RunSchedule} turns a batch into steps for the <em>design</em>, the implementation under test.
  *
  * <ol>
- *   <li>The batches are divided evenly into jobs. The cluster's number of <em>shards</em> says how many jobs it wants.
+ *   <li>The batches are divided evenly into jobs. {@link Cluster#shards} says how many jobs the cluster wants.
  *   <li>A worker executes its job's batches in order, and stops at the first that fails. It sends back only the totals
- *       of the batches that passed.
+ *       (such as the numbers of runs and steps) of the batches that passed.
  *   <li>The main process executes the failed batch again, and also the rest of that job. So a failure is found and
  *       reported just as without a cluster.
  * </ol>
@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record ClusterWorkers(Cluster cluster, DesignName name, Design design, List<String> presets)
         implements BatchWorkers {
-    private static final int BATCHES_PER_SHARD = 32;
+    private static final int BATCHES_PER_JOB = 32;
 
     private record ScheduleKey(Design design, Compare compare, List<String> presets) {}
 
@@ -51,51 +51,62 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     /**
      * What a worker sends back.
      *
-     * @param passed the results of the job's batches, up to the first that did not pass
-     * @param coverage the coverage of the design's code by the job; null if that is not measured
+     * @param passed the totals of the job's batches, up to the first that did not pass
+     * @param codeCoverage which of the design's code the job has executed; null if that is not measured
      */
     private record Answer(
-            List<RunBatch.BatchTotals> passed, @Nullable Serializable coverage) implements Serializable {}
+            List<RunBatch.BatchTotals> passed, @Nullable Serializable codeCoverage) implements Serializable {}
 
     /** The batches for one worker, with what it needs to rebuild the schedule. */
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
         @Override
         public Answer run() {
             Design design = name.design();
-            RunSchedule schedule = SCHEDULES.computeIfAbsent(
+            List<RunBatch.BatchTotals> passed = executeUntilFailure(cachedSchedule(design));
+            // The probe observes the design's code while it runs, and so measures its coverage.
+            return new Answer(passed, design.probe().exportCoverage());
+        }
+
+        private RunSchedule cachedSchedule(Design design) {
+            return SCHEDULES.computeIfAbsent(
                     new ScheduleKey(design, name.compare(), presets),
                     key -> new RunSchedule(
                             design,
                             name.compare(),
                             PresetSelection.expandNames("--preset", presets),
                             SeededBugRun.committed()));
+        }
+
+        /** Returns the totals of the batches that have passed. */
+        private List<RunBatch.BatchTotals> executeUntilFailure(RunSchedule schedule) {
+            Predicate<RandomSearch.FailingRun> anyFailure = failure -> true;
             List<RunBatch.BatchTotals> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {
-                    RunBatch.BatchResult executed = batch.execute(schedule, /* wanted= */ failure -> true);
-                    if (executed.found() != null) {
+                    RunBatch.BatchResult result = batch.execute(schedule, anyFailure);
+                    if (result.found() != null) {
                         break;
                     }
-                    passed.add(executed.tested());
+                    passed.add(result.tested());
                 }
             } catch (BadInput | Unsupported e) {
                 // The main process runs this batch again, and reports the error.
             }
-            // The probe observes the design's code while it runs, and so measures its coverage.
-            return new Answer(passed, design.probe().exportCoverage());
+            return passed;
         }
     }
 
     @Override
     public int batchesAtOnce() {
-        return BATCHES_PER_SHARD * Math.max(1, cluster.shards());
+        return BATCHES_PER_JOB * Math.max(1, cluster.shards());
     }
 
     /**
      * Runs the jobs on the cluster, and returns one result for each batch, in order. A batch that has not passed on a
      * worker is executed in the main process when its supplier is called.
      *
-     * @param wanted accepts the failures that end a batch. A batch lists other failures as "unwanted", and goes on
+     * @param wanted accepts the failures that the caller looks for. A batch ends at such a failure. It only records
+     *     other failures, and goes on
      * @throws UncheckedIOException if the cluster fails
      */
     @Override
@@ -108,42 +119,56 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        mergeCodeCoverage(answers);
+        List<Supplier<RunBatch.BatchResult>> results = new ArrayList<>();
+        for (int i = 0; i < jobs.size(); i++) {
+            results.addAll(resultsOfJob(jobs.get(i), answers.get(i), schedule, wanted));
+        }
+        return results;
+    }
+
+    /** Divides the batches evenly into jobs of consecutive batches. */
+    private List<Job> divideIntoJobs(List<RunBatch> batches) {
+        int jobCount = Math.max(1, Math.min(cluster.shards(), batches.size()));
+        List<Job> jobs = new ArrayList<>();
+        for (int i = 0; i < jobCount; i++) {
+            int from = batches.size() * i / jobCount;
+            int to = batches.size() * (i + 1) / jobCount;
+            jobs.add(new Job(name, presets, List.copyOf(batches.subList(from, to))));
+        }
+        return jobs;
+    }
+
+    private void mergeCodeCoverage(List<Answer> answers) {
         for (Answer answer : answers) {
-            Serializable coverage = answer.coverage();
+            Serializable coverage = answer.codeCoverage();
             if (coverage != null) {
                 design.probe().mergeCoverage(coverage);
             }
         }
+    }
+
+    /** One result for each batch of a job: those that passed on the worker, the failed one, and those after it. */
+    private List<Supplier<RunBatch.BatchResult>> resultsOfJob(
+            Job job, Answer answer, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
         List<Supplier<RunBatch.BatchResult>> results = new ArrayList<>();
-        for (int shard = 0; shard < jobs.size(); shard++) {
-            List<RunBatch> sent = jobs.get(shard).batches();
-            List<RunBatch.BatchTotals> passed = answers.get(shard).passed();
-            for (RunBatch.BatchTotals tested : passed) {
-                results.add(() -> new RunBatch.BatchResult(tested, /* unwanted= */ List.of(), /* found= */ null));
-            }
-            for (int i = passed.size(); i < sent.size(); i++) {
-                RunBatch batch = sent.get(i);
-                boolean failedOnWorker = i == passed.size();
-                if (failedOnWorker) {
-                    results.add(() -> repeatFailure(batch, schedule, wanted));
-                } else {
-                    results.add(() -> batch.execute(schedule, wanted));
-                }
+        for (RunBatch.BatchTotals totals : answer.passed()) {
+            results.add(() -> resultWithoutFailures(totals));
+        }
+        List<RunBatch> batches = job.batches();
+        int passedCount = answer.passed().size();
+        if (passedCount < batches.size()) {
+            RunBatch failed = batches.get(passedCount);
+            results.add(() -> repeatFailure(failed, schedule, wanted));
+            for (RunBatch notExecuted : batches.subList(passedCount + 1, batches.size())) {
+                results.add(() -> notExecuted.execute(schedule, wanted));
             }
         }
         return results;
     }
 
-    /** Makes one job of consecutive batches for each shard. */
-    private List<Job> divideIntoJobs(List<RunBatch> batches) {
-        int shards = Math.max(1, Math.min(cluster.shards(), batches.size()));
-        List<Job> jobs = new ArrayList<>();
-        for (int shard = 0; shard < shards; shard++) {
-            int from = batches.size() * shard / shards;
-            int to = batches.size() * (shard + 1) / shards;
-            jobs.add(new Job(name, presets, List.copyOf(batches.subList(from, to))));
-        }
-        return jobs;
+    private static RunBatch.BatchResult resultWithoutFailures(RunBatch.BatchTotals totals) {
+        return new RunBatch.BatchResult(totals, List.of(), null);
     }
 
     /**
@@ -152,10 +177,11 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
      */
     private RunBatch.BatchResult repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
-        RunBatch.BatchResult executed = batch.execute(schedule, wanted);
-        if (executed.found() == null && executed.unwanted().isEmpty()) {
+        RunBatch.BatchResult result = batch.execute(schedule, wanted);
+        boolean hasPassed = result.found() == null && result.unwanted().isEmpty();
+        if (hasPassed) {
             throw design.exceptionForUnrepeatedFailure();
         }
-        return executed;
+        return result;
     }
 }

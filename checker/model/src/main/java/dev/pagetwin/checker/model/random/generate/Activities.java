@@ -67,14 +67,17 @@ final class Activities {
      * One activity on one page.
      *
      * @param mm the process that acts, or whose page the kernel works on
-     * @param page the page's index, counted backwards: 0 is the last page of the range. Tests prefer a folio's last
-     *     page, because faulty code tends to handle only the first page correctly
+     * @param pageFromEnd the page's index, counted backwards: 0 is the last page of the range. Tests prefer a folio's
+     *     last page, because faulty code tends to handle only the first page correctly
      */
-    record Activity(Kind kind, MmId mm, int page) {
+    record Activity(Kind kind, MmId mm, int pageFromEnd) {
         Activity(Kind kind, MmId mm) {
-            this(kind, mm, /* page= */ 0);
+            this(kind, mm, /* pageFromEnd= */ 0);
         }
     }
+
+    /** Steps that were taken on the specification alone, and the state after them. */
+    record Simulation(List<Op> steps, Machine endState) {}
 
     /**
      * A synchronous swap device without slot cache: faults may bypass the swap cache, and freed slots are reused at
@@ -118,8 +121,8 @@ final class Activities {
         List<Activity> activities = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             for (Kind kind : Kind.values()) {
-                for (int page = 0; page < rangePages; page += folioPages) {
-                    activities.add(new Activity(kind, mm, page));
+                for (int pageFromEnd = 0; pageFromEnd < rangePages; pageFromEnd += folioPages) {
+                    activities.add(new Activity(kind, mm, pageFromEnd));
                 }
             }
         }
@@ -128,8 +131,7 @@ final class Activities {
 
     /** Returns the goal of an activity that begins in this state. */
     Goal begin(Activity activity, Machine m) {
-        // An activity counts its page from the end of the range.
-        int indexInRange = rangePages - 1 - activity.page();
+        int indexInRange = rangePages - 1 - activity.pageFromEnd();
         MmId mm = activity.mm();
         // The range begins at the lowest mapped address. vmas() has an entry for each mapped page.
         Va start = m.alive(mm) ? m.mm(mm).vmas().first(vma -> true) : null;
@@ -150,13 +152,17 @@ final class Activities {
         return processActivities.begin(activity.kind(), m, mm, start, va);
     }
 
+    /** Takes all steps of an activity on the specification alone. */
+    Simulation simulateActivity(Activity activity, Machine from) {
+        return simulate(begin(activity, from), from, MAX_ACTIVITY_STEPS);
+    }
+
     /**
-     * Takes a goal's steps on the specification alone, and returns the last state. Stops when the goal has no more
-     * steps, after {@code limit} steps, or after a step that fails.
-     *
-     * @param steps the list to which the steps are added
+     * Takes a goal's steps on the specification alone. Stops when the goal has no more steps, after {@code limit}
+     * steps, or after a step that fails.
      */
-    static Machine simulate(Goal goal, Machine from, int limit, List<Op> steps) {
+    static Simulation simulate(Goal goal, Machine from, int limit) {
+        List<Op> steps = new ArrayList<>();
         Machine m = from;
         for (int taken = 0; taken < limit; taken++) {
             Op op = goal.next(m);
@@ -170,6 +176,6 @@ final class Activities {
                 break;
             }
         }
-        return m;
+        return new Simulation(steps, m);
     }
 }

@@ -51,8 +51,8 @@ public final class ActivityRun {
      */
     private final List<Kind> kinds = new ArrayList<>(KINDS_IN_EVERY_RUN);
 
-    /** The page that the last activity was about. */
-    private int page;
+    /** The page that the last activity was about, counted backwards from the last mapped page. */
+    private int pageFromEnd;
 
     /** The chance, in quarters, that a step which saves tags gets an allocation failure: 0 is never, 4 is always. */
     private final int failingSavesInFour;
@@ -119,7 +119,7 @@ public final class ActivityRun {
         }
         for (int i = 0; i < ACTIVITIES_PER_RUN && !run.isOver(); i++) {
             if (!suspended.isEmpty() && random.oneIn(3)) {
-                resume();
+                resumeOneOrFinishAll();
             } else {
                 beginActivity();
             }
@@ -139,9 +139,9 @@ public final class ActivityRun {
         }
         // Usually stay on the same page, so that it builds up a history.
         if (random.oneIn(3)) {
-            page = random.nextInt(bounds.vas() / 2);
+            pageFromEnd = random.nextInt(bounds.vas() / 2);
         }
-        Goal goal = activities.begin(new Activity(kind, mm, page), m);
+        Goal goal = activities.begin(new Activity(kind, mm, pageFromEnd), m);
         boolean suspendsEarly = random.oneIn(4);
         int folioPages = 1 << bounds.order();
         int steps = suspendsEarly ? 1 + random.nextInt(2 + folioPages) : Activities.MAX_ACTIVITY_STEPS;
@@ -155,7 +155,7 @@ public final class ActivityRun {
      * Either resumes one suspended activity, or ends all calls in progress. If the latter ends a reclaim, the folio
      * stays in the swap cache.
      */
-    private void resume() {
+    private void resumeOneOrFinishAll() {
         if (random.nextBoolean()) {
             finishAll();
         } else {

@@ -159,8 +159,9 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         for (Op call : calls) {
             run.takeIfEnabled(call);
             // Continue the call with a step that handles a whole batch of PTEs, if one applies.
-            List.of(new Batch.Protect(MM), new Batch.Move(MM), new Batch.Fork(MM))
-                    .forEach(run::takeIfEnabled);
+            run.takeIfEnabled(new Batch.Protect(MM));
+            run.takeIfEnabled(new Batch.Move(MM));
+            run.takeIfEnabled(new Batch.Fork(MM));
             cleanup.finishCalls();
         }
         // The cleanup gets random races instead of the sweep.

@@ -31,7 +31,7 @@ final class ExtremeStressSizes {
      */
     static List<StressSize> generate(RandomNumbers random, int scale) {
         Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
-        // Page table code never looks at tags, so these machines need only a few tags (granules) in each page.
+        // Page table code never looks at tags, so the contpte machines need only a few tags (granules) in each page.
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
                 newSize(

@@ -77,8 +77,9 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     @Override
     public int expectedSteps() {
+        int subsetsOfPages = 1 << pages();
         // About 100 steps for each subset of tagged pages.
-        return 100 * (1 << pages());
+        return 100 * subsetsOfPages;
     }
 
     @Override
@@ -129,6 +130,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         run.takeStepsOf(activities.ofProcess().write(MM, START));
         storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
+            // Save the tags once while the folio stays in memory, and then change them.
             run.takeStepsOf(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
             storeTags(run, activities, taggedPageMask);
         }

@@ -17,43 +17,14 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Draws the steps of random runs in one preset (a machine size with a set of allowed operations). Each step is drawn
- * for the current state of the specification, a {@link Machine}. An <em>operation</em> ({@link OpKind}) is a kind of
- * step, such as mmap. A <em>step</em> ({@link Op}) is an operation with its arguments. A run depends only on its seed
- * and on the states. Thread-safe.
+ * Draws the steps of random test runs for one {@link Preset}, which is a machine size with a set of allowed operations.
+ * An <em>operation</em> ({@link OpKind}) is a kind of step, such as mmap. A <em>step</em> ({@link Op}) is an operation
+ * with its arguments.
  *
- * <p>Each run first draws its own configuration, as in swarm testing: which operations are off, how soon system calls
- * finish, and how often allocations fail. Each step then comes from one of three sources:
- *
- * <ol>
- *   <li>The current goal. Independent steps seldom carry a page through swap and back, so a run now and then picks one
- *       of the {@link RandomGoals}, such as "swap this folio out", and takes its steps for a while. It may leave the
- *       goal half done.
- *   <li>A {@link WeightedStepDraw} among the <em>enabled</em> steps. A step is enabled if the specification accepts
- *       it in this state.
- *   <li>Rarely, a <em>near miss</em>: a step that the specification rejects, to test that the implementation rejects it
- *       too.
- * </ol>
+ * <p>The generator itself only holds the tables of all possible steps, and is thread-safe. Each run gets its own
+ * {@link RandomRun}, which does the drawing.
  */
 public final class Generator {
-    /**
-     * In a run that tests rejections, this many random steps are <em>probed</em> before each real step. A probe checks
-     * that the implementation rejects a step if the specification does. It does not change the state.
-     */
-    private static final int PROBES_PER_STEP = 16;
-
-    private static final int MIN_RUN_LENGTH = 15;
-    private static final int MAX_RUN_LENGTH = 120;
-
-    /** A goal is followed for a random number of steps, up to this many for each page of the largest folio. */
-    private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
-
-    /** In a run that tests rejections, one in so many steps is a near miss. */
-    private static final int NEAR_MISS_ONE_IN = 25;
-
-    /** A near miss is the best of at most this many random steps: see {@link RandomRun#nearMiss}. */
-    private static final int NEAR_MISS_SAMPLE = 32;
-
     private final Preset preset;
 
     /** One table for each operation that the preset allows. A table holds the possible values of each argument. */
@@ -73,8 +44,7 @@ public final class Generator {
      */
     Generator(Preset preset, Function<OpKind.Arg, List<@Nullable Object>> domain) {
         this.preset = preset;
-        // These are the arguments of which the preset allows only some values.
-        Set<String> restricted = preset.restrictedArguments();
+        Set<String> restrictedArguments = preset.restrictedArguments();
         for (OpKind kind : Ops.KINDS) {
             if (!preset.enables(kind)) {
                 continue;
@@ -82,19 +52,23 @@ public final class Generator {
             List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
                 List<@Nullable Object> values = domain.apply(arg);
-                // The set has entries such as "mmap len".
-                if (!restricted.isEmpty() && restricted.contains(kind.name() + " " + arg.name())) {
+                if (isListed(restrictedArguments, kind, arg)) {
+                    // The preset allows only some values of this argument.
                     values.removeIf(value -> !preset.enables(kind, arg, value));
                 }
                 valuesByArgument.add(values);
             }
-            boolean eachArgumentHasValue = !valuesByArgument.contains(List.of());
-            if (eachArgumentHasValue) {
+            if (valuesByArgument.stream().noneMatch(List::isEmpty)) {
                 OpTable table = new OpTable(kind, valuesByArgument);
                 tables.add(table);
                 tablesByKind.put(kind, table);
             }
         }
+    }
+
+    /** Whether an argument is in a set with entries such as "mmap len". */
+    private static boolean isListed(Set<String> arguments, OpKind kind, OpKind.Arg arg) {
+        return !arguments.isEmpty() && arguments.contains(kind.name() + " " + arg.name());
     }
 
     /** Starts a run whose configuration is drawn from the seed. */
@@ -124,8 +98,7 @@ public final class Generator {
         return preset;
     }
 
-    /** Whether this generator could draw the step. */
-    private boolean contains(Op op) {
+    private boolean canDraw(Op op) {
         OpTable table = tablesByKind.get(Ops.kindOf(op));
         return table != null && table.contains(op);
     }
@@ -135,8 +108,32 @@ public final class Generator {
         return m.mms().any(mm -> mm.call() != null);
     }
 
-    /** The source of steps of one run, with the configuration that the run has drawn. Not thread-safe. */
+    /**
+     * The source of steps of one run. Each step is drawn for the current state of the specification, a {@link Machine}.
+     * The steps depend only on the seed and on these states. Not thread-safe.
+     *
+     * <p>Most steps are drawn by weight among those that the specification accepts. But independent steps seldom carry
+     * a page through swap and back. So now and then the run picks a {@link Goal}, such as "swap this folio out", and
+     * takes the goal's steps for a while. It may leave the goal half done.
+     *
+     * <p>A run may also test that the implementation rejects the steps that the specification rejects.
+     */
     public final class RandomRun {
+        private static final int MIN_RUN_LENGTH = 15;
+        private static final int MAX_RUN_LENGTH = 120;
+
+        /** A goal is followed for a random number of steps, up to this many for each page of the largest folio. */
+        private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
+
+        /** The number of steps that {@link #probeRejections} draws. */
+        private static final int PROBES_PER_STEP = 16;
+
+        /** In a run that tests rejections, one in so many steps is a {@link #nearMiss}. */
+        private static final int NEAR_MISS_ONE_IN = 25;
+
+        /** A {@link #nearMiss} is the best of at most this many random steps. */
+        private static final int NEAR_MISS_SAMPLE = 32;
+
         private final RandomNumbers random;
         private final RandomGoals goals;
         private final WeightedStepDraw weightedDraw;
@@ -150,10 +147,11 @@ public final class Generator {
         /** The number of steps after which the current goal is abandoned. */
         private int goalStepsLeft;
 
+        /** Draws the run's own configuration, as in swarm testing, so that runs differ more from each other. */
         private RandomRun(RandomNumbers random, Predicate<Op> allowed) {
             this.random = random;
             // A goal may take only steps that this generator could also draw.
-            this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
+            this.goals = new RandomGoals(preset, allowed.and(Generator.this::canDraw), random);
             // Two nested draws make short runs more likely than long ones.
             this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
             // One in so many draws may pick a step with an injected failure, such as a failed allocation.
@@ -182,37 +180,57 @@ public final class Generator {
             goals.adaptFailuresTo(run.twin().comparison());
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
-                    boolean inCall = isAnyProcessInCall(run.machine());
-                    for (int i = 0; i < PROBES_PER_STEP; i++) {
-                        Op probedStep = drawStepToProbe(inCall);
-                        run.probeRejection(probedStep);
-                    }
+                    probeRejections(run);
+                    run.take(nextOrNearMiss(run.machine()));
+                } else {
+                    run.take(next(run.machine()));
                 }
-                run.take(testsRejections ? nextOrNearMiss(run.machine()) : next(run.machine()));
             }
         }
 
         /**
-         * Draws the next step: from the current goal, or else perhaps from a new goal, or else by weight. If no enabled
-         * step is found, returns an arbitrary step of the preset, even one that the run's {@code allowed} filter
-         * refuses.
+         * Draws the next step: from the current goal, or else perhaps from a new goal, or else by weight. If that finds
+         * no step, returns an arbitrary step of the preset, which may be rejected or not allowed.
          */
         public Op next(Machine m) {
-            boolean followsGoal = goalStepsLeft > 0;
-            goalStepsLeft--;
-            Op op = followsGoal ? goal.next(m) : null;
+            Op op = continueGoal(m);
             if (op == null && random.oneIn(goalOneIn)) {
-                goal = goals.randomGoal(m);
-                int folioPages = 1 << m.bounds().order();
-                goalStepsLeft = random.nextInt(MAX_GOAL_STEPS_PER_PAGE * folioPages);
-                op = goal.next(m);
+                op = beginNewGoal(m);
             }
             if (op == null) {
-                goalStepsLeft = 0;
+                abandonGoal();
                 op = weightedDraw.draw(m, isAnyProcessInCall(m));
             }
             return op == null ? arbitraryStep() : op;
         }
+
+        /** Returns the next step of the current goal, or null if the goal is over. */
+        private @Nullable Op continueGoal(Machine m) {
+            if (goalStepsLeft == 0) {
+                return null;
+            }
+            goalStepsLeft--;
+            return goal.next(m);
+        }
+
+        /** Picks a new goal. Returns its first step, or null if it has no steps. */
+        private @Nullable Op beginNewGoal(Machine m) {
+            goal = goals.randomGoal(m);
+            int folioPages = 1 << m.bounds().order();
+            goalStepsLeft = random.nextInt(MAX_GOAL_STEPS_PER_PAGE * folioPages);
+            return goal.next(m);
+        }
+
+        private void abandonGoal() {
+            goalStepsLeft = 0;
+        }
+
+        /** Any step of the preset, whether or not the specification accepts it. */
+        private Op arbitraryStep() {
+            return random.pick(tables).randomStep(random);
+        }
+
+        // ---- testing rejections
 
         /** Like {@link #next}, but now and then a step that is rejected, and must change nothing. */
         public Op nextOrNearMiss(Machine m) {
@@ -220,7 +238,7 @@ public final class Generator {
         }
 
         /**
-         * Draws a few steps, and returns the one whose rejection is most worth testing. For example, a step that must
+         * Draws a few steps, and returns the one that comes closest to being accepted. For example, a step that must
          * wait for a lock ranks higher than a step of a process that does not exist.
          */
         private Op nearMiss(Machine m) {
@@ -235,14 +253,20 @@ public final class Generator {
             return best;
         }
 
-        /** Any step of the preset, enabled or not. */
-        private Op arbitraryStep() {
-            return random.pick(tables).randomStep(random);
+        /**
+         * Draws random steps, and checks that the implementation rejects those that the specification rejects. Such a
+         * <em>probe</em> is cheaper than a real step, and does not change the state.
+         */
+        private void probeRejections(LiveRun run) {
+            boolean inCall = isAnyProcessInCall(run.machine());
+            for (int i = 0; i < PROBES_PER_STEP; i++) {
+                run.probeRejection(drawStepToProbe(inCall));
+            }
         }
 
         /**
-         * Draws a step to probe, enabled or not. While no process is in a call, a step that continues a call is
-         * trivially rejected. To make such steps rarer, the operation is then drawn once more.
+         * Draws an arbitrary step to probe. While no process is in a call, a step that continues a call is trivially
+         * rejected. To make such steps rarer, the operation is then drawn once more.
          */
         Op drawStepToProbe(boolean inCall) {
             OpTable table = random.pick(tables);

@@ -5,6 +5,7 @@ import static dev.pagetwin.checker.model.random.generate.Activities.simulate;
 
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.random.generate.Activities.Simulation;
 import dev.pagetwin.checker.model.random.generate.RaceStartStates.Start;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
@@ -24,20 +25,19 @@ import java.util.Set;
  * preemption. Random steps would hit such races only by luck.
  *
  * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted
- * activity is the <em>victim</em>. The state between two of its steps is a <em>race window</em>. For each window and
- * each other activity there is one case:
+ * activity is the <em>victim</em>. For each point between two of its steps, and for each other activity, there is one
+ * <em>case</em>:
  *
  * <ol>
  *   <li>Take the steps from an empty machine to the start state.
- *   <li>Take the victim's steps up to the window.
+ *   <li>Take the victim's steps up to that point.
  *   <li>Take all steps of the other activity, and perhaps of a second one.
  *   <li>Let the victim finish.
  *   <li>Read back and free everything, so that the next case can follow in the same run.
  * </ol>
  *
- * <p>The class first plans the cases on the specification alone, and then {@link #run} takes their steps on both
- * models. {@link Activities#simulate} does the planning: it takes a limited number of an activity's steps, adds them to
- * a list, and returns the state after them.
+ * <p>The cases are first planned by simulating them on the specification alone. Then their steps are taken on both
+ * models.
  *
  * @param preset the size of the machine, with all operations allowed
  * @param situation the kind of folio and machine, such as a shmem page with a synchronous swap device
@@ -63,10 +63,17 @@ record InterruptedRun(
     private static final Set<Kind> FAULTS =
             Set.of(Kind.READ, Kind.READ_BYPASSING_SWAP_CACHE, Kind.READ_FREEING_SLOT, Kind.WRITE);
 
-    /**
-     * The steps of one case, from the start state on. The victim is interrupted after the first {@code window} steps.
-     */
-    private record Case(List<Op> steps, int window) {}
+    /** The steps of one case from the start state on, of which the first few come before the interruption. */
+    private record Case(List<Op> steps, int interruptedAfter) {
+        List<Op> stepsBeforeInterruption() {
+            return steps.subList(0, interruptedAfter);
+        }
+
+        /** The interruption, and then the rest of the victim. */
+        List<Op> stepsFromInterruptionOn() {
+            return steps.subList(interruptedAfter, steps.size());
+        }
+    }
 
     /** Whether the victim is a fault on a page that was just swapped out. */
     boolean suspendsSwapFault() {
@@ -74,77 +81,17 @@ record InterruptedRun(
     }
 
     /**
-     * The combinations of test parameters that this run covers. Most are pairs, such as {@code [SHMEM, ASYNC]}, and a
-     * few are longer. {@link InterruptedRunSelector} picks runs until every combination is covered.
+     * The combinations of test parameters that this run covers, for the {@link InterruptedRunSelector}. Most are pairs,
+     * such as {@code [SHMEM, ASYNC]}, and a few are longer.
      */
     List<List<Object>> testedPairs() {
         // The history lists the activities that led to the start state.
-        List<List<Object>> pairs = new ArrayList<>(situation.testedPairs(List.of(start.history(), victim)));
+        List<Object> ownParameters = List.of(start.history(), victim);
+        List<List<Object>> combinations = new ArrayList<>(situation.testedPairs(ownParameters));
         if (hasDoubleInterruptions) {
-            pairs.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
+            combinations.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
         }
-        return pairs;
-    }
-
-    /** Computes the cases on the specification alone. Interruptions that take the same steps make one case. */
-    private Set<Case> cases() {
-        Activities activities = new Activities(preset.bounds());
-        Machine startState = start.state();
-        List<Op> uninterruptedSteps = new ArrayList<>();
-        simulate(activities.begin(victim, startState), startState, MAX_ACTIVITY_STEPS, uninterruptedSteps);
-        Set<Case> cases = new LinkedHashSet<>();
-        for (int window = 1; window < uninterruptedSteps.size(); window++) {
-            Machine suspended = simulate(activities.begin(victim, startState), startState, window, new ArrayList<>());
-            Op resumption = uninterruptedSteps.get(window);
-            for (List<Op> interruption : interruptions(activities, suspended, resumption)) {
-                cases.add(caseOf(activities, window, interruption));
-            }
-        }
-        return cases;
-    }
-
-    /** Suspends the victim after {@code window} steps, takes the steps of the interruption, and resumes the victim. */
-    private Case caseOf(Activities activities, int window, List<Op> interruption) {
-        List<Op> steps = new ArrayList<>();
-        // A goal yields the victim's next step in any state, so it can go on after the interruption.
-        Goal victimGoal = activities.begin(victim, start.state());
-        Machine m = simulate(victimGoal, start.state(), window, steps);
-        for (Op op : interruption) {
-            steps.add(op);
-            m = op.step(m).machine();
-        }
-        simulate(victimGoal, m, MAX_ACTIVITY_STEPS, steps);
-        return new Case(steps, window);
-    }
-
-    /**
-     * Lists the ways to interrupt the suspended victim, each as a list of steps. An interruption is one activity, or
-     * two activities in a row. An activity that changes nothing is left out.
-     *
-     * @param resumption the victim's next step. An activity that begins with this step only continues the victim, and
-     *     is left out
-     */
-    private Set<List<Op>> interruptions(Activities activities, Machine suspended, Op resumption) {
-        Set<List<Op>> interruptions = new LinkedHashSet<>();
-        for (Activity first : activities.candidatesIn(suspended)) {
-            List<Op> steps = new ArrayList<>();
-            Machine between = simulate(activities.begin(first, suspended), suspended, MAX_ACTIVITY_STEPS, steps);
-            if (between.equals(suspended) || steps.get(0).equals(resumption)) {
-                continue;
-            }
-            interruptions.add(steps);
-            for (Activity second : activities.candidatesIn(between)) {
-                if (hasDoubleInterruptions && SECOND_INTERRUPTIONS.contains(second.kind())) {
-                    List<Op> stepsOfBoth = new ArrayList<>(steps);
-                    Machine afterSecond =
-                            simulate(activities.begin(second, between), between, MAX_ACTIVITY_STEPS, stepsOfBoth);
-                    if (!afterSecond.equals(between)) {
-                        interruptions.add(stepsOfBoth);
-                    }
-                }
-            }
-        }
-        return interruptions;
+        return combinations;
     }
 
     /** A rough estimate, from which the default budget of a search is computed. */
@@ -153,33 +100,16 @@ record InterruptedRun(
         return hasDoubleInterruptions ? 2_400 : 1_100;
     }
 
-    /**
-     * Takes the steps of each case. The implementation may make other legal choices than the planning assumed. A
-     * planned step that has become impossible is then skipped.
-     */
+    // ---- running the cases on both models
+
     @Override
     public void run(LiveRun run) {
-        // With dynamic tag storage, the frames for tags may hold ordinary data while no tags need them. The cleanup
-        // tests that: it stores data in each unused block of such frames, and frees the data again.
-        Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
-            /** The situation says which frames of a block get the data. */
-            @Override
-            protected List<Integer> framesForData(int blockPages) {
-                return situation.tagStorage().framesWithData;
-            }
-        });
-        int previousWindow = 0;
-        for (Case interleaving : cases()) {
-            // Take the steps up to the window. All cases with the same window share these steps. Comparing the states
-            // of the two models is costly, so only the first of these cases does it.
-            boolean isNewWindow = interleaving.window() > previousWindow;
-            run.compareEvery(isNewWindow ? EACH_STEP : NEVER);
-            previousWindow = interleaving.window();
-            start.steps().forEach(run::takeIfEnabled);
-            interleaving.steps().subList(0, interleaving.window()).forEach(run::takeIfEnabled);
-            // Take the interruption and the rest of the victim.
-            run.compareEvery(EACH_STEP);
-            interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
+        Cleanup cleanup = createCleanup(run);
+        int previousPoint = 0;
+        for (Case testCase : planCases()) {
+            boolean isFirstCaseAtThisPoint = testCase.interruptedAfter() > previousPoint;
+            previousPoint = testCase.interruptedAfter();
+            takeStepsOfCase(run, testCase, isFirstCaseAtThisPoint);
             // Read all tags back and free everything. The cleanup compares the states only once, at its end.
             run.compareEvery(NEVER);
             cleanup.appendWithSurvivor(/* survivor= */ FIRST_MM);
@@ -188,5 +118,104 @@ record InterruptedRun(
                 return;
             }
         }
+    }
+
+    /**
+     * Takes the planned steps. The implementation may make other legal choices than the planning assumed. A planned
+     * step that has become impossible is then skipped.
+     */
+    private void takeStepsOfCase(LiveRun run, Case testCase, boolean isFirstCaseAtThisPoint) {
+        // All cases that interrupt the victim at the same point begin with the same steps. Comparing the states of the
+        // two models is costly, so only the first of these cases does it there.
+        run.compareEvery(isFirstCaseAtThisPoint ? EACH_STEP : NEVER);
+        start.steps().forEach(run::takeIfEnabled);
+        testCase.stepsBeforeInterruption().forEach(run::takeIfEnabled);
+
+        run.compareEvery(EACH_STEP);
+        testCase.stepsFromInterruptionOn().forEach(run::takeIfEnabled);
+    }
+
+    /**
+     * On some machines, a block of frames for tags may hold ordinary data while no tags need it. A cleanup tests that
+     * by storing data in such blocks. This cleanup uses the frames of each block that the situation names.
+     */
+    private Cleanup createCleanup(LiveRun run) {
+        KernelGoals goals = new KernelGoals(preset.bounds(), run::allows) {
+            @Override
+            protected List<Integer> framesForData(int blockPages) {
+                return situation.tagStorage().framesWithData;
+            }
+        };
+        return new Cleanup(run, goals);
+    }
+
+    // ---- planning the cases on the specification
+
+    /** Interruptions that take the same steps make one case. */
+    private Set<Case> planCases() {
+        Activities activities = new Activities(preset.bounds());
+        List<Op> victimSteps =
+                activities.simulateActivity(victim, start.state()).steps();
+        Set<Case> cases = new LinkedHashSet<>();
+        for (int stepsTaken = 1; stepsTaken < victimSteps.size(); stepsTaken++) {
+            Goal victimGoal = activities.begin(victim, start.state());
+            Machine suspended = simulate(victimGoal, start.state(), stepsTaken).endState();
+            Op nextVictimStep = victimSteps.get(stepsTaken);
+            for (List<Op> interruption : listInterruptions(activities, suspended, nextVictimStep)) {
+                cases.add(planCase(activities, stepsTaken, interruption));
+            }
+        }
+        return cases;
+    }
+
+    /** Lists the ways to interrupt the suspended victim, each as the steps of one activity or of two in a row. */
+    private Set<List<Op>> listInterruptions(Activities activities, Machine suspended, Op nextVictimStep) {
+        Set<List<Op>> interruptions = new LinkedHashSet<>();
+        for (Activity activity : activities.candidatesIn(suspended)) {
+            Simulation first = activities.simulateActivity(activity, suspended);
+            // Leave out an activity that changes nothing, or that only continues the victim.
+            if (first.endState().equals(suspended) || first.steps().get(0).equals(nextVictimStep)) {
+                continue;
+            }
+            interruptions.add(first.steps());
+            if (hasDoubleInterruptions) {
+                interruptions.addAll(extendBySecondActivity(activities, first));
+            }
+        }
+        return interruptions;
+    }
+
+    /** For each second activity that changes something, lists the steps of {@code first} followed by its own. */
+    private static List<List<Op>> extendBySecondActivity(Activities activities, Simulation first) {
+        List<List<Op>> interruptions = new ArrayList<>();
+        for (Activity activity : activities.candidatesIn(first.endState())) {
+            if (!SECOND_INTERRUPTIONS.contains(activity.kind())) {
+                continue;
+            }
+            Simulation second = activities.simulateActivity(activity, first.endState());
+            if (!second.endState().equals(first.endState())) {
+                List<Op> steps = new ArrayList<>(first.steps());
+                steps.addAll(second.steps());
+                interruptions.add(steps);
+            }
+        }
+        return interruptions;
+    }
+
+    /** Suspends the victim after some steps, takes the steps of the interruption, and resumes the victim. */
+    private Case planCase(Activities activities, int interruptedAfter, List<Op> interruption) {
+        // A goal yields the victim's next step in any state, so it can go on after the interruption.
+        Goal victimGoal = activities.begin(victim, start.state());
+        Simulation beginning = simulate(victimGoal, start.state(), interruptedAfter);
+        Machine m = beginning.endState();
+        for (Op op : interruption) {
+            m = op.step(m).machine();
+        }
+        Simulation rest = simulate(victimGoal, m, MAX_ACTIVITY_STEPS);
+
+        List<Op> steps = new ArrayList<>(beginning.steps());
+        steps.addAll(interruption);
+        steps.addAll(rest.steps());
+        return new Case(steps, interruptedAfter);
     }
 }

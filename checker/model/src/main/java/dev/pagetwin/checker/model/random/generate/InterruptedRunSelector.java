@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import static dev.pagetwin.checker.model.random.generate.Activities.MAX_ACTIVITY_STEPS;
-import static dev.pagetwin.checker.model.random.generate.Activities.simulate;
-
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
@@ -18,7 +15,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * Selects the race tests ({@link InterruptedRun}s) for a <em>design</em>, which is the implementation under test. Each
@@ -31,82 +27,126 @@ import java.util.function.Predicate;
  *   <li>The <em>victim</em>: the activity that is interrupted.
  * </ul>
  *
- * <p>All combinations would be too many, so two groups are selected:
- *
- * <ol>
- *   <li>Swap faults on a private page, with and without tags, with each kind of neighbouring folio, and on each kind of
- *       swap device.
- *   <li>Enough further runs that each pair of parameter values occurs in some run (pairwise testing). A pair is stored
- *       as a list, such as {@code [SHMEM, ASYNC]}.
- * </ol>
+ * <p>Running every possible test would take too long. So the selection begins with tests of swap faults on a private
+ * page. Then it adds enough others that each pair of parameter values occurs in some test (pairwise testing). A
+ * <em>combination</em> is such a pair, or sometimes a longer list of values, such as {@code [SHMEM, ASYNC]}.
  */
 record InterruptedRunSelector(Design design) {
     /** The most activities in a history. */
     private static final int MAX_HISTORY_LENGTH = 3;
 
     List<InterruptedRun> select() {
-        // skipReason() is null if the design supports the machine.
-        Predicate<Bounds> isSupported = bounds -> design.skipReason(bounds) == null;
-        List<InterruptedRun> swapFaults = RaceSituation.ofPrivatePages(isSupported).stream()
-                .filter(this::takesPartInSwap)
-                .flatMap(situation -> runsIn(situation, /* historyLength= */ 1).stream())
-                .filter(InterruptedRun::suspendsSwapFault)
-                .toList();
-        // The second group need not repeat the pairs of values that the first group covers.
-        Set<List<Object>> covered = new HashSet<>();
-        swapFaults.forEach(run -> covered.addAll(requiredPairs(run)));
-
-        List<InterruptedRun> candidates = new ArrayList<>();
-        for (RaceSituation situation : RaceSituation.coveringAllPairs(isSupported)) {
-            int historyLength = takesPartInSwap(situation) ? MAX_HISTORY_LENGTH : 1;
-            candidates.addAll(runsIn(situation, historyLength));
-        }
-        List<InterruptedRun> runs = new ArrayList<>(swapFaults);
-        runs.addAll(PairwiseSelection.chooseCovering(candidates, run -> requiredPairsNotIn(covered, run)));
+        List<InterruptedRun> swapFaultRuns = swapFaultRuns();
+        List<InterruptedRun> runs = new ArrayList<>(swapFaultRuns);
+        runs.addAll(runsForCombinationsMissingFrom(swapFaultRuns));
         return runs;
     }
 
-    /**
-     * Whether the design has its own code for swap. Some designs have none, and only manage dynamic tag storage (memory
-     * for tags that is reserved on demand). Such a design refuses a machine without dynamic tag storage, and that
-     * is how this method recognises it.
-     */
-    private boolean takesPartInSwap(RaceSituation situation) {
-        Bounds withoutDynamicTagStorage = situation.bounds().withRegions(List.of());
-        return design.skipReason(withoutDynamicTagStorage) == null;
+    /** Swap faults on a private page: with and without tags, with each kind of neighbouring folio and swap device. */
+    private List<InterruptedRun> swapFaultRuns() {
+        return RaceSituation.ofPrivatePages(this::designSupports).stream()
+                .filter(this::designHasOwnSwapCode)
+                .flatMap(situation -> allRunsIn(situation, /* maxHistoryLength= */ 1).stream())
+                .filter(InterruptedRun::suspendsSwapFault)
+                .toList();
     }
 
-    /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
-    private List<InterruptedRun> runsIn(RaceSituation situation, int historyLength) {
+    /** Chooses a few runs that together cover the combinations which the given runs do not cover. */
+    private List<InterruptedRun> runsForCombinationsMissingFrom(List<InterruptedRun> selected) {
+        Set<List<Object>> covered = new HashSet<>();
+        selected.forEach(run -> covered.addAll(combinationsOf(run)));
+
+        List<InterruptedRun> candidates = new ArrayList<>();
+        for (RaceSituation situation : RaceSituation.coveringAllPairs(this::designSupports)) {
+            int maxHistoryLength = designHasOwnSwapCode(situation) ? MAX_HISTORY_LENGTH : 1;
+            candidates.addAll(allRunsIn(situation, maxHistoryLength));
+        }
+        return PairwiseSelection.chooseCovering(candidates, run -> combinationsNotIn(covered, run));
+    }
+
+    private List<List<Object>> combinationsNotIn(Set<List<Object>> covered, InterruptedRun run) {
+        return combinationsOf(run).stream()
+                .filter(combination -> !covered.contains(combination))
+                .toList();
+    }
+
+    /**
+     * The combinations that a run covers.
+     *
+     * <p>Some designs only supply hooks, like {@code arch_swap_restore()}. Others also change the generic mm code, and
+     * need more tests. For those designs the list also has triples: a history, a victim, and a property of the
+     * situation that selects a path through the generic code, such as shmem.
+     */
+    private List<List<Object>> combinationsOf(InterruptedRun run) {
+        List<List<Object>> combinations = new ArrayList<>(run.testedPairs());
+        if (!design.hasOnlyHooks()) {
+            for (Object value : run.situation().valuesThatSelectCodePaths()) {
+                combinations.add(List.of(run.start().history(), run.victim(), value));
+            }
+        }
+        return combinations;
+    }
+
+    private boolean designSupports(Bounds machine) {
+        return design.skipReason(machine) == null;
+    }
+
+    /**
+     * Some designs have no swap code, and only manage dynamic tag storage (memory for tags that is reserved on demand).
+     * They can be recognised because they refuse a machine without such storage.
+     */
+    private boolean designHasOwnSwapCode(RaceSituation situation) {
+        Bounds withoutDynamicTagStorage = situation.bounds().withRegions(List.of());
+        return designSupports(withoutDynamicTagStorage);
+    }
+
+    /** One run for each start state and each victim in that state. */
+    private List<InterruptedRun> allRunsIn(RaceSituation situation, int maxHistoryLength) {
+        Preset preset = presetOf(situation);
+        Activities activities = new Activities(preset.bounds());
+        List<InterruptedRun> runs = new ArrayList<>();
+        for (Start start : new RaceStartStates(situation, preset.bounds(), activities).list(maxHistoryLength)) {
+            for (Activity victim : victimsIn(start.state(), activities)) {
+                runs.add(new InterruptedRun(preset, situation, start, victim, getsTwoInterruptions(situation, victim)));
+            }
+        }
+        return runs;
+    }
+
+    /** The situation's machine, with all operations and the design's settings for when tags are saved and zeroed. */
+    private Preset presetOf(RaceSituation situation) {
         String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
         // Preset.MORE lists all optional groups of operations. No operation is frozen, which means disabled.
         Preset withAllOperations =
                 new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, /* frozen= */ Set.of());
-        // Apply the design's own settings for when tags are saved and zeroed.
-        Preset preset = DesignPresets.withProfileOfDesign(withAllOperations, design);
-        Activities activities = new Activities(preset.bounds());
-        List<InterruptedRun> runs = new ArrayList<>();
-        for (Start start : new RaceStartStates(situation, preset.bounds(), activities).list(historyLength)) {
-            Set<List<Op>> seenVictimSteps = new HashSet<>();
-            for (Activity victim : activities.candidatesIn(start.state())) {
-                // The victim must work on the folio under test, which has page 0, and not on a neighbouring folio.
-                boolean isOnNeighbour = victim.page() != 0;
-                if (isOnNeighbour || duplicatesFirstProcess(victim, start.state())) {
-                    continue;
-                }
-                // simulate() takes the victim's steps on the specification, and adds them to the list.
-                List<Op> uninterruptedSteps = new ArrayList<>();
-                simulate(
-                        activities.begin(victim, start.state()), start.state(), MAX_ACTIVITY_STEPS, uninterruptedSteps);
-                boolean canBeInterrupted = uninterruptedSteps.size() > 1;
-                // Two victims with the same steps would give the same run, so only the first is added.
-                if (canBeInterrupted && seenVictimSteps.add(uninterruptedSteps)) {
-                    runs.add(new InterruptedRun(
-                            preset, situation, start, victim, getsTwoInterruptions(situation, victim)));
-                }
+        return DesignPresets.withProfileOfDesign(withAllOperations, design);
+    }
+
+    /** The activities that are worth interrupting in a state. Of several with the same steps, only the first counts. */
+    private static List<Activity> victimsIn(Machine state, Activities activities) {
+        List<Activity> victims = new ArrayList<>();
+        Set<List<Op>> seenSteps = new HashSet<>();
+        for (Activity activity : activities.candidatesIn(state)) {
+            // The folio under test lies at the end of the mapping. Any other folio is only its neighbour.
+            boolean isOnNeighbour = activity.pageFromEnd() != 0;
+            if (isOnNeighbour || duplicatesFirstProcess(activity, state)) {
+                continue;
+            }
+            List<Op> steps = activities.simulateActivity(activity, state).steps();
+            boolean canBeInterrupted = steps.size() > 1;
+            if (canBeInterrupted && seenSteps.add(steps)) {
+                victims.add(activity);
             }
         }
-        return runs;
+        return victims;
+    }
+
+    /** Whether the activity belongs to a second process with the same PTEs as the first, and so tests nothing new. */
+    private static boolean duplicatesFirstProcess(Activity activity, Machine state) {
+        return !activity.mm().equals(InterruptedRun.FIRST_MM)
+                && state.mm(activity.mm())
+                        .ptes()
+                        .equals(state.mm(InterruptedRun.FIRST_MM).ptes());
     }
 
     /**
@@ -120,38 +160,5 @@ record InterruptedRunSelector(Design design) {
         // repeat the run with the synchronous device.
         boolean addsNewCases = situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT;
         return situation.isPlain() && hasFastSteps && addsNewCases;
-    }
-
-    /**
-     * Whether the victim belongs to a second process with the same PTEs as the first, and so would test nothing new.
-     */
-    private static boolean duplicatesFirstProcess(Activity victim, Machine start) {
-        return !victim.mm().equals(InterruptedRun.FIRST_MM)
-                && start.mm(victim.mm())
-                        .ptes()
-                        .equals(start.mm(InterruptedRun.FIRST_MM).ptes());
-    }
-
-    /**
-     * The pairs that a run covers, and that this design must be tested with.
-     *
-     * <p>Some designs only supply hooks, like {@code arch_swap_restore()}. Others also change the generic mm code, and
-     * need more tests. For those designs the list also has triples: a history, a victim, and a property of the
-     * situation that selects a path through the generic code, such as shmem.
-     */
-    private List<List<Object>> requiredPairs(InterruptedRun run) {
-        List<List<Object>> pairs = run.testedPairs();
-        if (!design.hasOnlyHooks()) {
-            for (Object value : run.situation().valuesThatSelectCodePaths()) {
-                pairs.add(List.of(run.start().history(), run.victim(), value));
-            }
-        }
-        return pairs;
-    }
-
-    private List<List<Object>> requiredPairsNotIn(Set<List<Object>> covered, InterruptedRun run) {
-        return requiredPairs(run).stream()
-                .filter(pair -> !covered.contains(pair))
-                .toList();
     }
 }

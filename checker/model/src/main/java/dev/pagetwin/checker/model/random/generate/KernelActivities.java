@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Supplies the steps of the {@link Activities} that the kernel performs on its own: swap-out, writeback, readahead,
  * swapoff, migration and splitting a folio. A folio is named by its first frame, {@code head}.
  *
- * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes a state of the specification
- * ({@code m} or {@code now}), and returns the next step, or null at the end. Goals are built from these parts:
+ * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes the current state of the
+ * specification, and returns the next step, or null at the end. Goals are built from these parts:
  *
  * <ul>
  *   <li>{@link Goal#REACHED} has no steps, and stands for "does not apply here".
@@ -48,44 +48,31 @@ final class KernelActivities extends KernelGoals {
 
     /** The goal of the kernel's activity on the folio or swap slot behind an address. */
     Goal begin(Kind kind, Machine m, MmId mm, Va va) {
-        SlotId slot = slotAt(m, mm, va);
-        Pfn page = pageAt(m, mm, va);
         if (kind == Kind.SWAPOFF) {
-            return swapoff(m, mm, va);
+            return swapoffAndOn(m, mm, va);
         }
+        Pfn page = pageAt(m, mm, va);
         if (page == null) {
             // The page is not in memory, so only readahead applies.
-            return kind == Kind.READAHEAD ? readahead(slot) : Goal.REACHED;
+            SlotId slot = slotAt(m, mm, va);
+            return kind == Kind.READAHEAD && slot != null ? readahead(slot) : Goal.REACHED;
         }
         Pfn head = m.head(page);
         // Leave the folio alone while other work on it is in progress.
         if (Finishing.isBusy(m.folio(head))) {
             return Goal.REACHED;
         }
+        int order = m.folio(head).order();
         return switch (kind) {
             case SWAP_OUT -> swapOutOrPutBack(head);
             case WRITE_BACK -> writeBack(head);
             case FREE_SWAP -> goalOfOneStep(new FreeSwap(head));
-            case MIGRATE -> withMigrationEntries(head, allocateAndCopy(m, head));
-            case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(m, head);
-            case MIGRATE_AND_UNDO ->
-                withMigrationEntries(head, allocateAndCopy(m, head).then(goalOfOneStep(new Migrate.Undo(head))));
+            case MIGRATE -> whileUnmapped(head, allocateAndCopy(head, order));
+            case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(head, order);
+            case MIGRATE_AND_UNDO -> migrateAndUndo(head, order);
             case SPLIT -> m.folio(head).large() ? splitIntoPages(head) : Goal.REACHED;
             default -> Goal.REACHED;
         };
-    }
-
-    /** Reads a slot into the swap cache. The goal has no step if the slot is null. */
-    private Goal readahead(@Nullable SlotId slot) {
-        Goal read =
-                now -> slot == null ? null : withFreeFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
-        return read.once();
-    }
-
-    private Goal splitIntoPages(Pfn head) {
-        // An even split into folios of order 0. No other task holds a reference (busy), so the split can succeed.
-        Op split = new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false);
-        return withMigrationEntries(head, goalOfOneStep(split));
     }
 
     /** The frame that holds the page of an address, in the swap cache, the page cache or a PTE; null if none does. */
@@ -99,6 +86,14 @@ final class KernelActivities extends KernelGoals {
         return offset == null ? m.mm(mm).page(va) : m.file().resident(offset);
     }
 
+    // ---- swap
+
+    /** Reads a slot into the swap cache. */
+    private Goal readahead(SlotId slot) {
+        Goal read = m -> withFreeFrames(m, /* order= */ 0, frame -> new Readahead(slot, frame));
+        return read.once();
+    }
+
     /**
      * Swaps a folio out, and puts it back if it cannot be freed. {@code Reclaim} has the steps for private memory, and
      * {@code Pageout} has the steps for shmem.
@@ -110,61 +105,81 @@ final class KernelActivities extends KernelGoals {
     /** Follows a swap-out only until the folio is clean in the swap cache, and then ends the reclaim. */
     private Goal writeBack(Pfn head) {
         Goal swapOut = swapOut(head);
-        Goal untilClean = m -> {
-            boolean isClean =
-                    !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
-            return isClean ? null : swapOut.next(m);
-        };
+        Goal untilClean = m -> isCleanInSwapCache(m, head) ? null : swapOut.next(m);
         // One of these steps ends the reclaim and leaves the folio in memory.
-        return untilClean.then(
-                goalOfOneStep(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head)));
+        Goal endReclaim =
+                goalOfOneStep(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
+        return untilClean.then(endReclaim);
+    }
+
+    private static boolean isCleanInSwapCache(Machine m, Pfn head) {
+        return !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
     }
 
     /** If the page has a swap slot: begins or continues a swapoff, brings the page back, and turns swap on again. */
-    private Goal swapoff(Machine m, MmId mm, Va va) {
-        SwapDeviceId device = SwapDeviceId.FIRST;
+    private Goal swapoffAndOn(Machine m, MmId mm, Va va) {
         if (slotAt(m, mm, va) == null) {
             return Goal.REACHED;
         }
-        // This goal removes the first folio from the swap cache that can be removed.
-        Goal freeSwap = now -> {
-            Op[] removals = now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new);
-            return firstPossible(now, removals);
-        };
+        SwapDeviceId device = SwapDeviceId.FIRST;
+        Goal removeFromSwapCache = this::stepToRemoveFolioFromSwapCache;
         return goalOfOneStep(new Swapoff(device))
                 .then(unuse(mm, va))
-                .then(freeSwap.once())
+                .then(removeFromSwapCache.once())
                 .then(goalOfOneStep(new Swapoff.Finish(device)))
                 .then(goalOfOneStep(new Swapon(device)));
     }
 
-    /** A migration that isolates the folio and allocates its destination, before it unmaps and copies the folio. */
-    private Goal migrateAllocatingFirst(Machine m, Pfn head) {
-        Goal allocate = now -> withFreeFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
-        Goal copy = now -> {
-            boolean awaitsCopy = !now.free(head) && now.folio(head).awaitsCopy();
-            return awaitsCopy
-                    ? firstPossible(now, new Migrate.Copy(head, now.folio(head).destination()))
-                    : null;
-        };
-        // withMigrationEntries() skips its own Isolate step here, because the folio is isolated already.
-        return goalOfOneStep(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
+    /** The step for the first folio that can leave the swap cache, or null if there is none. */
+    private @Nullable Op stepToRemoveFolioFromSwapCache(Machine m) {
+        Op[] removals = m.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new);
+        return firstPossible(m, removals);
     }
 
-    /** The one step of a migration that allocates the destination and copies the folio to it. */
-    private Goal allocateAndCopy(Machine m, Pfn head) {
-        Goal copy = now -> withFreeFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to));
-        return copy.once();
-    }
+    // ---- migration and splitting
 
     /** Isolates a folio, replaces its PTEs by migration entries, follows {@code work}, and maps the folio again. */
-    private Goal withMigrationEntries(Pfn head, Goal work) {
+    private Goal whileUnmapped(Pfn head, Goal work) {
         // This goal takes one Unmap step for each PTE that maps the folio.
         Goal unmapEverywhere = m -> firstPossibleAtMappings(m, head, Migrate.Unmap::new);
         return goalOfOneStep(new Migrate.Isolate(head))
                 .then(unmapEverywhere)
                 .then(work)
                 .then(this::stepToEndMigration);
+    }
+
+    /** The one step of a migration that allocates the destination and copies the folio to it. */
+    private Goal allocateAndCopy(Pfn head, int order) {
+        Goal copy = m -> withFreeFrames(m, order, destination -> new Migrate.Copy(head, destination));
+        return copy.once();
+    }
+
+    /** A migration that gives up after the copy. */
+    private Goal migrateAndUndo(Pfn head, int order) {
+        Goal undo = goalOfOneStep(new Migrate.Undo(head));
+        return whileUnmapped(head, allocateAndCopy(head, order).then(undo));
+    }
+
+    /** A migration that isolates the folio and allocates its destination, before it unmaps and copies the folio. */
+    private Goal migrateAllocatingFirst(Pfn head, int order) {
+        Goal allocate = m -> withFreeFrames(m, order, destination -> new MigrateAlloc(head, destination));
+        Goal copy = m -> stepToCopyToAllocatedFolio(m, head);
+        // whileUnmapped() skips its own Isolate step here, because the folio is isolated already.
+        return goalOfOneStep(new Migrate.Isolate(head)).then(allocate.once()).then(whileUnmapped(head, copy));
+    }
+
+    /** Null unless the folio has a destination already, and can be copied now. */
+    private @Nullable Op stepToCopyToAllocatedFolio(Machine m, Pfn head) {
+        if (m.free(head) || !m.folio(head).awaitsCopy()) {
+            return null;
+        }
+        return firstPossible(m, new Migrate.Copy(head, m.folio(head).destination()));
+    }
+
+    private Goal splitIntoPages(Pfn head) {
+        // An even split into folios of order 0. No other task holds a reference (busy), so the split can succeed.
+        Op split = new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false);
+        return whileUnmapped(head, goalOfOneStep(split));
     }
 
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */

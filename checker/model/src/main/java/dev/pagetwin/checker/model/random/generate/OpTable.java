@@ -16,12 +16,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * is the operation with a value for each argument. A step is <em>enabled</em> if the specification accepts it in the
  * current state. Thread-safe.
  *
- * <p>The steps are numbered in a mixed radix, with one digit for each argument and the first argument as the lowest
- * digit. With 2 processes and 4 addresses, the step with process 1 and address 3 has the number 1 + 2 * 3 = 7. A step
- * is built when it is first drawn, so a table costs little however many steps it has.
+ * <p>The steps are numbered, and a step is built when it is first drawn. So a table costs little however many steps it
+ * has.
  *
- * <p><em>Content</em> arguments, such as the tag to store, have no influence on whether a step is enabled. So they have
- * no digit, and are drawn only once an enabled step has been found.
+ * <p><em>Content</em> arguments, such as the tag to store, have no influence on whether a step is enabled. So steps
+ * that differ only in content share a number, and the content is drawn only once an enabled step has been found.
  */
 final class OpTable {
     /** The names of the content arguments. */
@@ -30,12 +29,9 @@ final class OpTable {
     /** The most steps that {@link #findEnabledStep} looks at. */
     private static final int MAX_TRIES = 24;
 
-    /** The size of the largest table that caches its steps. */
-    private static final int MAX_CACHED = 4096;
-
     /**
-     * A search advances by this many steps, and wraps around. The stride is a prime larger than any radix, so it shares
-     * no factor with the table's size. The search therefore visits no step twice.
+     * A search advances by this many steps, and wraps around. The stride is a large prime that shares no factor with
+     * the number of steps, so the search visits no step twice.
      */
     private static final long STRIDE = 1_000_003;
 
@@ -44,48 +40,25 @@ final class OpTable {
     /** The possible values of each argument. */
     private final List<List<@Nullable Object>> values;
 
-    /** The radix of each argument's digit: its number of values, or 1 for content. */
-    private final int[] radices;
+    private final NumberedSteps steps;
 
-    /** The number of steps. */
-    private final int size;
-
-    /**
-     * The reasons for rejecting a step that usually depend on its first argument alone. For example, "no such process"
-     * rejects all steps of that process.
-     */
+    /** The reasons for rejecting a step that usually depend on its first argument alone, such as "no such process". */
     private final Set<Rejection> firstArgumentRejections;
 
-    private final boolean hasContent;
-
     /** Whether some argument can inject a failure, such as a failed allocation. */
-    private final boolean canFail;
+    private final boolean canInjectFailure;
 
     private final boolean continuesCall;
-
-    /** The steps built so far, by number. Empty if the table is too large to cache. */
-    private final @Nullable Op[] cache;
 
     /** @param values the values of each argument; none of the lists is empty */
     OpTable(OpKind kind, List<List<@Nullable Object>> values) {
         this.kind = kind;
         this.values = values;
-        this.radices = new int[values.size()];
-        long product = 1;
-        boolean content = false;
-        for (int i = 0; i < radices.length; i++) {
-            boolean isContent = CONTENT_ARGUMENTS.contains(kind.args().get(i).name());
-            radices[i] = isContent ? 1 : values.get(i).size();
-            product = Math.min(Integer.MAX_VALUE, product * radices[i]);
-            content |= isContent;
-        }
+        this.steps = new NumberedSteps(kind, values);
         this.firstArgumentRejections = FirstArgumentRejections.forKind(kind);
-        this.size = (int) product;
-        this.hasContent = content;
-        this.canFail = kind.args().stream().anyMatch(Weights::canInjectFailure);
+        this.canInjectFailure = kind.args().stream().anyMatch(Weights::canInjectFailure);
         // Only a step that continues a call can be rejected with NO_SUCH_CALL.
         this.continuesCall = kind.rejections().contains(Rejection.NO_SUCH_CALL);
-        this.cache = new Op[size <= MAX_CACHED ? size : 0];
     }
 
     OpKind kind() {
@@ -99,7 +72,7 @@ final class OpTable {
 
     /** Whether the table has this step, which must belong to the table's operation. */
     boolean contains(Op op) {
-        for (int i = 0; i < radices.length; i++) {
+        for (int i = 0; i < values.size(); i++) {
             Object value = kind.args().get(i).of(op);
             if (values.get(i).stream().noneMatch(listed -> Objects.equals(listed, value))) {
                 return false;
@@ -110,87 +83,149 @@ final class OpTable {
 
     /** A random step, enabled or not. Each content argument has its first value. */
     Op randomStep(RandomNumbers random) {
-        return stepWithNumber(random.nextInt(size));
+        return steps.get(random.nextInt(steps.count));
     }
 
     /**
      * Searches a random sample of the table for a step that is enabled in state {@code m}, and that {@code allowed}
      * accepts. Returns null if the sample has none.
      *
+     * <p>The search learns from rejections. If one step is rejected because process B does not exist, it skips all
+     * other steps whose first argument is B.
+     *
      * @param mayFail whether the step may inject a failure, such as a failed allocation
      */
     @Nullable
     Op findEnabledStep(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
-        int firstValueCount = radices[0];
-        // One bit for each value of the first argument. A set bit means that all steps with that value are rejected.
-        long rejectedFirstValues = 0;
-        int number = random.nextInt(size);
-        // The search also stops once every value of the first argument is known to be rejected.
-        for (int tries = Math.min(size, MAX_TRIES);
-                tries > 0 && Long.bitCount(rejectedFirstValues) < firstValueCount;
-                tries--) {
-            number = (int) ((number + STRIDE) % size);
-            // The first argument is the lowest digit of the number. If it has more values than a long has bits, no bit
-            // is used, and no step is skipped.
-            long firstValueBit =
-                    firstValueCount <= FirstArgumentRejections.MAX_VALUES ? 1L << (number % firstValueCount) : 0;
-            if ((rejectedFirstValues & firstValueBit) != 0) {
+        // A set of values of the first argument, with one bit for each.
+        long hopelessFirstArguments = 0;
+        int number = random.nextInt(steps.count);
+        int tries = Math.min(steps.count, MAX_TRIES);
+        for (int i = 0; i < tries; i++) {
+            boolean areAllHopeless = Long.bitCount(hopelessFirstArguments) >= steps.valuesOfFirstArgument();
+            if (areAllHopeless) {
+                break;
+            }
+            number = (int) ((number + STRIDE) % steps.count);
+            long firstArgumentBit = bitOfFirstArgument(number);
+            if ((hopelessFirstArguments & firstArgumentBit) != 0) {
                 continue;
             }
-            Op op = stepWithNumber(number);
-            // guard() returns the reason why the specification rejects the step, or null if the step is enabled.
+            Op op = steps.get(number);
             Rejection rejection = op.guard(m);
             if (rejection == null) {
-                Op complete = withContent(op, random);
-                boolean injectsUnwantedFailure = !mayFail && canFail && Weights.injectsFailure(op);
-                if (!injectsUnwantedFailure && allowed.test(complete)) {
-                    return complete;
+                Op withContent = steps.withRandomContent(op, random);
+                if ((mayFail || !injectsFailure(op)) && allowed.test(withContent)) {
+                    return withContent;
                 }
-            } else if (firstArgumentRejections.contains(rejection)
-                    && FirstArgumentRejections.forStep(kind, op).contains(rejection)) {
-                // The rejection is due to the first argument alone, so skip the other steps with the same value.
-                // (The set is a quick check, and forStep() rules out the few exceptions.)
-                rejectedFirstValues |= firstValueBit;
+            } else if (isDueToFirstArgumentAlone(rejection, op)) {
+                hopelessFirstArguments |= firstArgumentBit;
             }
         }
         return null;
     }
 
-    private Op stepWithNumber(int number) {
-        if (cache.length == 0) {
-            return build(number);
-        }
-        Op op = cache[number];
-        if (op == null) {
-            op = build(number);
-            cache[number] = op;
-        }
-        return op;
+    /** The bit for a step's first argument. If the values are too many for a long, it is 0, and no step is skipped. */
+    private long bitOfFirstArgument(int number) {
+        boolean fitsInLong = steps.valuesOfFirstArgument() <= FirstArgumentRejections.MAX_VALUES;
+        return fitsInLong ? 1L << steps.indexOfFirstArgument(number) : 0;
     }
 
-    private Op build(int number) {
-        List<@Nullable Object> arguments = new ArrayList<>(radices.length);
-        int rest = number;
-        for (int i = 0; i < radices.length; i++) {
-            arguments.add(values.get(i).get(rest % radices[i]));
-            rest /= radices[i];
-        }
-        return kind.make(arguments);
+    private boolean injectsFailure(Op op) {
+        return canInjectFailure && Weights.injectsFailure(op);
     }
 
-    /** Returns the step with random values for its content arguments. */
-    private Op withContent(Op op, RandomNumbers random) {
-        if (!hasContent) {
+    private boolean isDueToFirstArgumentAlone(Rejection rejection, Op op) {
+        // The first test is quick, and the second rules out the few exceptions.
+        return firstArgumentRejections.contains(rejection)
+                && FirstArgumentRejections.forStep(kind, op).contains(rejection);
+    }
+
+    /**
+     * Numbers the steps in a mixed radix, with one digit for each argument and the first argument as the lowest digit.
+     * With 2 processes and 4 addresses, the step with process 1 and address 3 has the number 1 + 2 * 3 = 7.
+     */
+    private static final class NumberedSteps {
+        /** If there are more steps than this, none is cached. */
+        private static final int MAX_CACHED = 4096;
+
+        /** The number of steps. */
+        final int count;
+
+        private final OpKind kind;
+        private final List<List<@Nullable Object>> values;
+
+        /** The radix of each argument's digit: its number of values, or 1 for content. */
+        private final int[] radices;
+
+        private final boolean hasContent;
+
+        /** The steps built so far, by number. Empty if there are too many steps to cache. */
+        private final @Nullable Op[] cache;
+
+        NumberedSteps(OpKind kind, List<List<@Nullable Object>> values) {
+            this.kind = kind;
+            this.values = values;
+            this.radices = new int[values.size()];
+            long product = 1;
+            boolean foundContent = false;
+            for (int i = 0; i < radices.length; i++) {
+                boolean isContent =
+                        CONTENT_ARGUMENTS.contains(kind.args().get(i).name());
+                radices[i] = isContent ? 1 : values.get(i).size();
+                product = Math.min(Integer.MAX_VALUE, product * radices[i]);
+                foundContent |= isContent;
+            }
+            this.count = (int) product;
+            this.hasContent = foundContent;
+            this.cache = new Op[count <= MAX_CACHED ? count : 0];
+        }
+
+        int valuesOfFirstArgument() {
+            return radices[0];
+        }
+
+        /** Which of its values the first argument has in the step with this number. */
+        int indexOfFirstArgument(int number) {
+            return number % radices[0];
+        }
+
+        Op get(int number) {
+            if (cache.length == 0) {
+                return build(number);
+            }
+            Op op = cache[number];
+            if (op == null) {
+                op = build(number);
+                cache[number] = op;
+            }
             return op;
         }
-        List<@Nullable Object> arguments = new ArrayList<>(radices.length);
-        for (int i = 0; i < radices.length; i++) {
-            // A radix of 1 means a content argument, or an argument with only one value.
-            arguments.add(
-                    radices[i] == 1
-                            ? random.pick(values.get(i))
-                            : kind.args().get(i).of(op));
+
+        private Op build(int number) {
+            List<@Nullable Object> arguments = new ArrayList<>(radices.length);
+            int rest = number;
+            for (int i = 0; i < radices.length; i++) {
+                arguments.add(values.get(i).get(rest % radices[i]));
+                rest /= radices[i];
+            }
+            return kind.make(arguments);
         }
-        return kind.make(arguments);
+
+        /** Returns the step with random values for its content arguments. */
+        Op withRandomContent(Op op, RandomNumbers random) {
+            if (!hasContent) {
+                return op;
+            }
+            List<@Nullable Object> arguments = new ArrayList<>(radices.length);
+            for (int i = 0; i < radices.length; i++) {
+                boolean isContentOrHasOneValue = radices[i] == 1;
+                arguments.add(
+                        isContentOrHasOneValue
+                                ? random.pick(values.get(i))
+                                : kind.args().get(i).of(op));
+            }
+            return kind.make(arguments);
+        }
     }
 }

@@ -107,10 +107,10 @@ final class PairwiseTable {
         return pairs;
     }
 
-    /** A unique number for a pair, which is two columns with a value of each. */
-    private int pairNumber(int first, int firstValue, int second, int secondValue) {
+    /** A unique number for a pair, which is two columns with the index of a value of each. */
+    private int pairNumber(int firstColumn, int firstValue, int secondColumn, int secondValue) {
         // The four numbers are the digits of a mixed-radix number.
-        int firstWithValue = first * largestValueCount + firstValue;
-        return (firstWithValue * valueCounts.size() + second) * largestValueCount + secondValue;
+        int firstColumnAndValue = firstColumn * largestValueCount + firstValue;
+        return (firstColumnAndValue * valueCounts.size() + secondColumn) * largestValueCount + secondValue;
     }
 }

@@ -50,6 +50,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The goals reuse a freed frame or slot at once, so that a stale reference to it has a visible effect.
  */
 final class ProcessActivities extends KernelGoals {
+    /** For {@link #faultIn}: the fault takes its default steps. */
+    private static final Goal NO_PREFERENCE = Goal.REACHED;
+
     /** The number of pages in the largest folio. */
     private final int folioPages;
 
@@ -74,7 +77,7 @@ final class ProcessActivities extends KernelGoals {
     Goal begin(Kind kind, Machine m, MmId mm, Va start, Va va) {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
-            case READ -> faultIn(mm, va, /* write= */ false, /* preferred= */ Goal.REACHED);
+            case READ -> faultIn(mm, va, /* write= */ false, NO_PREFERENCE);
             case READ_BYPASSING_SWAP_CACHE -> faultIn(mm, va, /* write= */ false, now -> bypassingSwapInStep(now, mm));
             case READ_FREEING_SLOT ->
                 faultIn(mm, va, /* write= */ false, now -> firstPossible(now, new SwapInFree.Slot(mm)));
@@ -178,7 +181,7 @@ final class ProcessActivities extends KernelGoals {
         // Stg is the instruction that stores the tag of one granule.
         Goal store = m ->
                 firstPossible(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
-        return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
+        return faultIn(mm, va, /* write= */ true, NO_PREFERENCE).then(store.once());
     }
 
     /**
@@ -200,8 +203,7 @@ final class ProcessActivities extends KernelGoals {
     /**
      * Takes the page faults that an access needs, but not the access itself.
      *
-     * @param preferred a fault can often go on in several ways. This goal supplies the step to take whenever possible.
-     *     {@link Goal#REACHED} means no preference
+     * @param preferred a fault can often go on in several ways. This goal supplies the step to take whenever possible
      */
     private Goal faultIn(MmId mm, Va va, boolean write, Goal preferred) {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);

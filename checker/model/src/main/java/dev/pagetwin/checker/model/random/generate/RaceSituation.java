@@ -7,16 +7,14 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Describes the folio and the machine for one race test ({@link InterruptedRun}). Such a test interrupts one activity
  * on the folio, such as a swap-out, with other activities.
  *
- * <p>Each component of this record is a parameter of the test. Think of a table of all their combinations: one
- * situation is a <em>row</em> of that table. There are too many rows to run, so {@link #coveringAllPairs} picks a few
- * by pairwise testing: any two values of different parameters, such as shmem and a synchronous device, occur together
- * in some picked row.
+ * <p>Each component of this record is a parameter of the test. There are too many situations to run them all, so
+ * {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different parameters, such as shmem and
+ * a synchronous device, occur together in some picked situation.
  *
  * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
  * in which races begin.
@@ -105,86 +103,125 @@ record RaceSituation(
         }
     }
 
+    // ---- listing situations
+
     /**
-     * Picks a few rows that together contain every possible pair of values.
+     * Picks a few situations that together contain every possible pair of values.
      *
-     * @param isSupported whether the implementation under test supports a machine. Other machines' rows are left out
+     * @param isSupported whether the implementation under test supports a machine. Other machines are left out
      */
     static List<RaceSituation> coveringAllPairs(Predicate<Bounds> isSupported) {
-        List<RaceSituation> rows = new ArrayList<>();
+        List<RaceSituation> situations = new ArrayList<>();
         for (Memory memory : Memory.values()) {
             for (Device device : Device.values()) {
                 for (TagStorage storage : TagStorage.values()) {
-                    rows.addAll(rowsOf(memory, device, storage));
+                    situations.addAll(allWith(memory, device, storage));
                 }
             }
         }
-        rows.removeIf(row -> !isSupported.test(row.bounds()));
-        return PairwiseSelection.chooseCovering(rows, row -> row.testedPairs(/* further= */ List.of()));
+        situations.removeIf(situation -> !isSupported.test(situation.bounds()));
+        return PairwiseSelection.chooseCovering(
+                situations, situation -> situation.testedPairs(/* valuesOfCaller= */ List.of()));
     }
 
     /**
-     * Lists the supported rows for a private page without an obstacle. Uses only one kind of {@link TagStorage}: the
-     * first kind that is supported.
+     * Lists the supported situations of a private page without an obstacle. Uses only one kind of {@link TagStorage}:
+     * the first kind that is supported.
      */
     static List<RaceSituation> ofPrivatePages(Predicate<Bounds> isSupported) {
         for (TagStorage storage : TagStorage.values()) {
-            List<RaceSituation> rows = Stream.of(Device.values())
-                    .flatMap(device -> rowsOf(Memory.PRIVATE, device, storage).stream())
-                    .filter(row -> row.obstacle == Obstacle.NONE && isSupported.test(row.bounds()))
-                    // If there is no neighbour, the RESIDENT and IN_SWAP rows are the same test. Keep only the first.
-                    .filter(row -> row.tagging.hasNeighbour() || row.neighbour == NeighbourPlace.RESIDENT)
-                    .toList();
-            if (!rows.isEmpty()) {
-                return rows;
+            List<RaceSituation> situations = new ArrayList<>();
+            for (Device device : Device.values()) {
+                situations.addAll(allWith(Memory.PRIVATE, device, storage));
+            }
+            situations.removeIf(situation -> situation.hasObstacle() || !isSupported.test(situation.bounds()));
+            situations.removeIf(RaceSituation::isDuplicate);
+            if (!situations.isEmpty()) {
+                return situations;
             }
         }
         return List.of();
     }
 
-    /** All rows that have these three values. */
-    private static List<RaceSituation> rowsOf(Memory memory, Device device, TagStorage storage) {
-        List<RaceSituation> rows = new ArrayList<>();
+    /** All situations that have these three values. */
+    private static List<RaceSituation> allWith(Memory memory, Device device, TagStorage storage) {
+        List<RaceSituation> situations = new ArrayList<>();
         for (Tagging tagging : Tagging.values()) {
             for (NeighbourPlace place : NeighbourPlace.values()) {
                 for (Obstacle obstacle : Obstacle.values()) {
-                    // These runs pin only anonymous pages.
+                    // The race tests pin only anonymous pages.
                     if (memory != Memory.SHMEM || !obstacle.hasPin()) {
-                        rows.add(new RaceSituation(memory, device, storage, tagging, place, obstacle));
+                        situations.add(new RaceSituation(memory, device, storage, tagging, place, obstacle));
                     }
                 }
             }
         }
-        return rows;
+        return situations;
+    }
+
+    /** Without a neighbour its place means nothing, and the IN_SWAP situation only repeats the RESIDENT one. */
+    private boolean isDuplicate() {
+        return !tagging.hasNeighbour() && neighbour == NeighbourPlace.IN_SWAP;
+    }
+
+    private boolean hasObstacle() {
+        return obstacle != Obstacle.NONE;
+    }
+
+    /** Whether this is the simplest situation: a tagged private page, static tag storage, no neighbour, no obstacle. */
+    boolean isPlain() {
+        return !hasObstacle()
+                && memory == Memory.PRIVATE
+                && tagStorage == TagStorage.STATIC
+                && tagging == Tagging.TAGGED;
+    }
+
+    // ---- what a test of this situation covers
+
+    /**
+     * The pairs of values that a test of this situation covers. A pair is a list such as {@code [SHMEM, ASYNC]}.
+     *
+     * @param valuesOfCaller the values of the caller's own test parameters, which take part in the pairs too
+     */
+    List<List<Object>> testedPairs(List<Object> valuesOfCaller) {
+        List<Object> values = new ArrayList<>(valuesExceptObstacle());
+        values.addAll(valuesOfCaller);
+        if (hasObstacle()) {
+            return pairsWithObstacle(values);
+        }
+        values.addAll(namesOfSpecialCases());
+        return allPairsOf(values);
+    }
+
+    private List<Object> valuesExceptObstacle() {
+        return tagging.hasNeighbour()
+                ? List.of(memory, device, tagStorage, tagging, neighbour)
+                : List.of(memory, device, tagStorage, tagging);
     }
 
     /**
-     * The pairs of values that a test of this row covers. A pair is a list of two, such as {@code [SHMEM, ASYNC]}.
-     *
-     * <p>An obstacle makes activities give up before most other values matter. So a row with an obstacle covers only
-     * the pairs that contain the obstacle.
-     *
-     * @param further the values of the caller's own test parameters. They are paired like the values of the row
+     * An obstacle makes activities give up before most other values matter, so only the pairs that contain the obstacle
+     * count. With both obstacles, only the pair of these two counts.
      */
-    List<List<Object>> testedPairs(List<Object> further) {
-        List<Object> values = new ArrayList<>(values());
-        values.addAll(further);
-        // A row with both obstacles tests only one pair: the two obstacles together.
+    private List<List<Object>> pairsWithObstacle(List<Object> values) {
         if (obstacle == Obstacle.PROT_NONE_AND_PIN) {
             return List.of(List.of(Obstacle.PROT_NONE, Obstacle.PIN));
         }
-        if (obstacle != Obstacle.NONE) {
-            return values.stream().map(value -> List.of(value, obstacle)).toList();
-        }
-        // The two special cases below take code paths of their own. So each counts as one more value, which
-        // gets paired with all others. A string serves as that value, and its text does not matter.
+        return values.stream().map(value -> List.of(value, obstacle)).toList();
+    }
+
+    /**
+     * Two special cases take code paths of their own, and so should be tested with every other value. To achieve that,
+     * the name of such a case is paired like one more value.
+     */
+    private List<String> namesOfSpecialCases() {
         if (isPlain()) {
-            values.add("plain on " + device);
+            return List.of("plain on " + device);
         }
         if (tagging == Tagging.UNTAGGED && tagStorage != TagStorage.STATIC) {
-            values.add("waits for tag storage once it gets tags");
+            return List.of("waits for tag storage once it gets tags");
         }
-        return allPairsOf(values);
+        return List.of();
     }
 
     private static List<List<Object>> allPairsOf(List<Object> values) {
@@ -198,36 +235,19 @@ record RaceSituation(
     }
 
     /**
-     * Whether this is the simplest situation: a private page with tags, static tag storage, no neighbour and no
-     * obstacle.
-     */
-    boolean isPlain() {
-        return obstacle == Obstacle.NONE
-                && memory == Memory.PRIVATE
-                && tagStorage == TagStorage.STATIC
-                && tagging == Tagging.TAGGED;
-    }
-
-    /**
-     * The properties of this row that decide which path the generic mm code takes, such as shmem or private memory. The
-     * caller pairs them with its own test parameters. The list is empty if the row has an obstacle, because the code
-     * then gives up early on every path.
+     * The properties that decide which path the generic mm code takes, such as shmem or private memory. Empty if there
+     * is an obstacle, because the code then gives up early on every path.
      */
     List<Object> valuesThatSelectCodePaths() {
-        if (obstacle != Obstacle.NONE) {
+        if (hasObstacle()) {
             return List.of();
         }
         boolean hasDynamicTagStorage = tagStorage != TagStorage.STATIC;
-        // As bare booleans, a "true" for dynamic storage would equal a "true" for the neighbour. So each gets a label.
+        // The labels keep the two booleans apart when the caller puts these values into a set.
         return List.of(memory, device, "dynamic: " + hasDynamicTagStorage, "neighbour: " + tagging.hasNeighbour());
     }
 
-    /** The values of this row without the obstacle. The neighbour's place is included only if there is a neighbour. */
-    private List<Object> values() {
-        return tagging.hasNeighbour()
-                ? List.of(memory, device, tagStorage, tagging, neighbour)
-                : List.of(memory, device, tagStorage, tagging);
-    }
+    // ---- the machine
 
     /**
      * Builds the machine. It has either a neighbouring folio or a second process. Having both would give four times as
@@ -249,9 +269,10 @@ record RaceSituation(
                         processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
                 .withOffsets(shmemFilePages);
-        if (tagStorage == TagStorage.STATIC) {
-            return bounds;
-        }
+        return tagStorage == TagStorage.STATIC ? bounds : withDynamicTagStorage(bounds, frames);
+    }
+
+    private static Bounds withDynamicTagStorage(Bounds bounds, int frames) {
         int tagPages = 4;
         // The frames of tag storage follow the ordinary frames, and hold the tags of them all. The ratio is the number
         // of ordinary frames whose tags fit into one frame of storage.

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.random.generate.Activities.Simulation;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.NeighbourPlace;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.Obstacle;
 import dev.pagetwin.checker.model.random.generate.RaceSituation.Tagging;
@@ -48,77 +49,85 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
     record Start(Machine state, List<Op> steps, List<Kind> history) {
         /** Takes the steps of a goal from this state, and returns the result. The history is not extended. */
         private Start then(Goal goal) {
-            List<Op> longer = new ArrayList<>(steps);
-            // simulate() takes the goal's steps on the specification, and appends them to the list.
-            Machine after = Activities.simulate(goal, state, Activities.MAX_ACTIVITY_STEPS, longer);
-            return new Start(after, longer, history);
+            Simulation simulation = Activities.simulate(goal, state, Activities.MAX_ACTIVITY_STEPS);
+            List<Op> allSteps = new ArrayList<>(steps);
+            allSteps.addAll(simulation.steps());
+            return new Start(simulation.endState(), allSteps, history);
+        }
+
+        private Start withHistoryExtendedBy(Kind kind) {
+            List<Kind> extended = new ArrayList<>(history);
+            extended.add(kind);
+            return new Start(state, steps, List.copyOf(extended));
         }
     }
 
-    /**
-     * Lists the distinct start states. Each is reached by writing to the folio, applying up to {@code maxActivities}
-     * activities, and finally adding the obstacle.
-     */
+    /** Lists the distinct start states that have up to {@code maxActivities} activities in phase 2. */
     List<Start> list(int maxActivities) {
-        Map<Machine, Start> starts = new LinkedHashMap<>();
-        Start written = afterFirstWrites();
-        starts.put(written.state(), written);
-        // A breadth-first search: each round extends every known start by each activity, and keeps the new states.
-        for (int depth = 0; depth < maxActivities; depth++) {
-            for (Start start : List.copyOf(starts.values())) {
+        Start written = mapAndWrite();
+        List<Start> starts = new ArrayList<>();
+        for (Start start : applyActivities(written, maxActivities)) {
+            Start obstructed = addObstacle(start);
+            if (obstructed != null) {
+                starts.add(obstructed);
+            }
+        }
+        return List.copyOf(starts);
+    }
+
+    /** Phase 1: maps and writes the neighbour and the folio, and perhaps swaps the neighbour out. */
+    private Start mapAndWrite() {
+        Tagging tagging = situation.tagging();
+        Op mmap = activities.ofProcess().mmap(FIRST_MM, /* mte= */ mmapEnablesTags());
+        Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
+        Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
+        if (tagging.hasNeighbour()) {
+            start = write(start, lastPageOfNeighbour(), tagging.neighbourHasTags());
+        }
+        start = write(start, lastPageOfFolio(), tagging.hasTags());
+        if (tagging.hasNeighbour() && situation.neighbour() == NeighbourPlace.IN_SWAP) {
+            Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, /* pageFromEnd= */ pagesPerFolio());
+            start = start.then(activities.begin(swapOutNeighbour, start.state()));
+        }
+        return start;
+    }
+
+    /** The mmap enables tags only if every folio is to have them. */
+    private boolean mmapEnablesTags() {
+        return situation.tagging() == Tagging.TAGGED || situation.tagging() == Tagging.TAGGED_BESIDE_TAGGED;
+    }
+
+    /** Writes to a page. A write stores a tag if the page has tags enabled, and data otherwise. */
+    private Start write(Start start, Va va, boolean needsTags) {
+        ProcessActivities process = activities.ofProcess();
+        Start written = start.then(process.write(FIRST_MM, va));
+        if (needsTags && !mmapEnablesTags()) {
+            return written.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
+        }
+        return written;
+    }
+
+    /** Phase 2, a breadth-first search: each round extends every known start by each activity, and keeps new states. */
+    private List<Start> applyActivities(Start written, int maxActivities) {
+        Map<Machine, Start> startsByState = new LinkedHashMap<>();
+        startsByState.put(written.state(), written);
+        for (int round = 0; round < maxActivities; round++) {
+            for (Start start : List.copyOf(startsByState.values())) {
                 for (Kind kind : HISTORY_KINDS) {
-                    Start next = start.then(activities.begin(new Activity(kind, FIRST_MM), start.state()));
-                    List<Kind> history = new ArrayList<>(start.history());
-                    history.add(kind);
-                    starts.putIfAbsent(next.state(), new Start(next.state(), next.steps(), List.copyOf(history)));
+                    Goal goal = activities.begin(new Activity(kind, FIRST_MM), start.state());
+                    Start next = start.then(goal).withHistoryExtendedBy(kind);
+                    startsByState.putIfAbsent(next.state(), next);
                 }
             }
         }
-        int mappedPages = bounds.vas() / 2;
-        Va lastPageOfFolio = Va.of(mappedPages - 1);
-        List<Start> withObstacle = new ArrayList<>();
-        for (Start start : starts.values()) {
-            Start obstructed = addObstacle(start, lastPageOfFolio);
-            if (obstructed != null) {
-                withObstacle.add(obstructed);
-            }
-        }
-        return List.copyOf(withObstacle);
+        return List.copyOf(startsByState.values());
     }
 
-    /** The state after the first phase: the folio and its neighbour are written, and the neighbour may be in swap. */
-    private Start afterFirstWrites() {
-        Tagging tagging = situation.tagging();
-        ProcessActivities process = activities.ofProcess();
-        int folioPages = 1 << bounds.order();
-        int mappedPages = bounds.vas() / 2;
-        boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
-        Op mmap = process.mmap(FIRST_MM, /* mte= */ allHaveTags);
-        Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
-        Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
-        // Write to the last page of each folio. If only one of two folios is to have tags, the mmap has not enabled
-        // them. That folio then needs an mprotect, and a second write that stores a tag.
-        for (int page = folioPages - 1; page < mappedPages; page += folioPages) {
-            Va va = Va.of(page);
-            start = start.then(process.write(FIRST_MM, va));
-            boolean isNeighbour = page != mappedPages - 1;
-            boolean needsTags = isNeighbour ? tagging.neighbourHasTags() : tagging.hasTags();
-            if (!allHaveTags && needsTags) {
-                start = start.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
-            }
-        }
-        if (!tagging.hasNeighbour() || situation.neighbour() != NeighbourPlace.IN_SWAP) {
-            return start;
-        }
-        // An activity counts pages backwards. Page 0 is the folio's last page, so page folioPages is the neighbour's.
-        Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, /* page= */ folioPages);
-        return start.then(activities.begin(swapOutNeighbour, start.state()));
-    }
-
-    /** Adds the obstacle to a start state. Returns null if the page cannot be pinned in that state. */
-    private @Nullable Start addObstacle(Start start, Va va) {
+    /** Phase 3: adds the obstacle to the folio's last page. Returns null if the page cannot be pinned in that state. */
+    private @Nullable Start addObstacle(Start start) {
         Obstacle obstacle = situation.obstacle();
         ProcessActivities process = activities.ofProcess();
+        Va va = lastPageOfFolio();
         Start pinned = start;
         if (obstacle.hasPin()) {
             pinned = start.then(process.pin(FIRST_MM, va));
@@ -128,5 +137,18 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
             }
         }
         return obstacle.hasProtNone() ? pinned.then(process.forbidAccess(pinned.state(), FIRST_MM, va)) : pinned;
+    }
+
+    private int pagesPerFolio() {
+        return 1 << bounds.order();
+    }
+
+    private Va lastPageOfNeighbour() {
+        return Va.of(pagesPerFolio() - 1);
+    }
+
+    private Va lastPageOfFolio() {
+        int mappedPages = bounds.vas() / 2;
+        return Va.of(mappedPages - 1);
     }
 }

@@ -41,11 +41,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>{@code a.then(b)} follows two goals in turn. {@code goalOfOneStep(x)} takes the step x if that is possible.
  * {@link Goal#REACHED} is the goal without steps, and so means "do nothing".
- *
- * <p>A <em>save</em> is a step that copies a folio's tags aside for swap.
  */
 final class RandomGoals extends KernelGoals {
-    /** A save is assumed to make at most this many memory allocations for each page of the folio. */
+    /** Saving a folio's tags for swap is assumed to make at most this many memory allocations for each page. */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
     /** The size of the machine, and which optional groups of operations, such as "split", the run may use. */
@@ -54,7 +52,7 @@ final class RandomGoals extends KernelGoals {
     private final RandomNumbers random;
     private final RandomTagPatterns tagPatterns;
 
-    /** Whether the run allows the implementation to make more allocations in a save than the specification does. */
+    /** Whether the implementation may make more allocations than the specification when it saves tags for swap. */
     private boolean implementationMayAllocateMore;
 
     /** Creates goals that allocate frames and slots from a random position on. */
@@ -84,7 +82,7 @@ final class RandomGoals extends KernelGoals {
 
     /**
      * Picks a random mapped address, and a goal that suits what is there. The special cases come first, each with some
-     * chance. Otherwise the goal is a read, a write, a migration or a swap-out.
+     * chance.
      */
     Goal randomGoal(Machine m) {
         MmId mm = random.pick(m.mms().keys());
@@ -96,57 +94,66 @@ final class RandomGoals extends KernelGoals {
             return machineHasLargeFolios ? finishCall(mm) : Goal.REACHED;
         }
         Va va = random.pick(mapped);
-        Pfn page = m.mm(mm).page(va);
         SlotId slot = slotAt(m, mm, va);
         if (slot != null && random.oneIn(4)) {
-            // A page with a swap slot: bring it back by swapoff.
-            return goalOfOneStep(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
+            return bringBackBySwapoff(m, mm, va, slot);
         }
-        if (m.mm(mm).pmdMapped(va) && m.bounds().mms() > 1 && random.oneIn(4)) {
-            // A huge page, on a machine with room for a second process: test its reuse after a fork.
-            MmId child = MmId.of((mm.index() + 1) % m.bounds().mms());
-            Va startOfPmd = m.mm(mm).pagesAt(va).get(0);
-            return writeAfterChildExits(mm, child, startOfPmd);
+        boolean allowsSecondProcess = m.bounds().mms() > 1;
+        if (m.mm(mm).pmdMapped(va) && allowsSecondProcess && random.oneIn(4)) {
+            return reuseHugePageAfterFork(m, mm, va);
         }
-        if (page != null && !m.mm(mm).vmas().at(va).mte() && random.oneIn(3)) {
-            // A resident page without tags: enable them, and write.
-            // The range is the whole PMD mapping at the address, or else the page alone.
-            List<Va> range = m.mm(mm).pagesAt(va);
-            return enableTags(mm, range.get(0), range.size()).then(write(mm, va));
+        Pfn page = m.mm(mm).page(va);
+        return page == null ? readOrWrite(mm, va) : randomGoalForResidentPage(m, mm, va, page);
+    }
+
+    private Goal randomGoalForResidentPage(Machine m, MmId mm, Va va, Pfn page) {
+        if (!hasTagsEnabled(m, mm, va) && random.oneIn(3)) {
+            return enableTagsAndWrite(m, mm, va);
         }
-        if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
+        if (m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
             // Give one page tags first, to test that the split keeps each page's own tags and flags.
-            return tagOnePage(m, mm, va).then(split(m.head(page), m.folio(page).order()));
+            return perhapsTagOnePage(m, mm, va)
+                    .then(split(m.head(page), m.folio(page).order()));
         }
         boolean hasContpte = m.bounds().cont() > 1;
-        if (page != null && hasContpte && random.oneIn(3)) {
-            // Prepare the folio for a race with the hardware, which sets the dirty and access flags of PTEs.
+        if (hasContpte && random.oneIn(3)) {
             int indexInFolio = page.index() - m.head(page).index();
             Va folioStart = Va.of(Math.max(0, va.index() - indexInFolio));
             return perhapsMakePtesCleanAndOld(mm, folioStart);
         }
-        if (page == null || random.oneIn(3)) {
-            return random.oneIn(3) ? access(mm, va, /* write= */ false) : write(mm, va);
+        if (random.oneIn(3)) {
+            return readOrWrite(mm, va);
         }
         if (!preset.swapsOut() || (preset.isOn("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
-        Supplier<Op.Alloc> sometimesFailing =
-                () -> random.oneIn(4) ? randomAllocationFailure(m.bounds(), random) : Op.Alloc.OK;
-        return swapOut(page, sometimesFailing);
+        return swapOut(page, () -> failAllocationSometimes(m.bounds()));
+    }
+
+    private static boolean hasTagsEnabled(Machine m, MmId mm, Va va) {
+        return m.mm(mm).vmas().at(va).mte();
     }
 
     // ---- what a program does
+
+    private Goal readOrWrite(MmId mm, Va va) {
+        return random.oneIn(3) ? access(mm, va, /* write= */ false) : write(mm, va);
+    }
 
     /** Faults a page in, and stores to it. */
     Goal write(MmId mm, Va va) {
         return access(mm, va, /* write= */ true).then(store(mm, va));
     }
 
+    /** Enables tags for the whole PMD mapping at the address, or else for the page alone, and writes to the page. */
+    private Goal enableTagsAndWrite(Machine m, MmId mm, Va va) {
+        List<Va> range = m.mm(mm).pagesAt(va);
+        return enableTags(mm, range.get(0), range.size()).then(write(mm, va));
+    }
+
     /** If the page's VMA has no tags, half of the time enables them for this page alone and writes to it. */
-    private Goal tagOnePage(Machine m, MmId mm, Va va) {
-        boolean hasTags = m.mm(mm).vmas().at(va).mte();
-        if (hasTags || random.nextBoolean()) {
+    private Goal perhapsTagOnePage(Machine m, MmId mm, Va va) {
+        if (hasTagsEnabled(m, mm, va) || random.nextBoolean()) {
             return Goal.REACHED;
         }
         return enableTags(mm, va, /* pages= */ 1).then(write(mm, va));
@@ -162,12 +169,14 @@ final class RandomGoals extends KernelGoals {
      * Forks, lets the child exit, and writes, so that the write fault reuses a huge page instead of copying it. Random
      * single steps would nearly always split the PMD mapping before the write.
      */
-    private Goal writeAfterChildExits(MmId mm, MmId child, Va va) {
+    private Goal reuseHugePageAfterFork(Machine m, MmId mm, Va va) {
+        MmId child = MmId.of((mm.index() + 1) % m.bounds().mms());
+        Va startOfHugePage = m.mm(mm).pagesAt(va).get(0);
         return goalOfOneStep(new Fork(mm, child))
                 .then(finishAllWork())
                 .then(goalOfOneStep(new Exit(child)))
                 .then(finishAllWork())
-                .then(write(mm, va));
+                .then(write(mm, startOfHugePage));
     }
 
     /**
@@ -195,6 +204,28 @@ final class RandomGoals extends KernelGoals {
         return tagged;
     }
 
+    // ---- what the kernel does
+
+    private Goal bringBackBySwapoff(Machine m, MmId mm, Va va, SlotId slot) {
+        return goalOfOneStep(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
+    }
+
+    /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
+    private Goal split(Pfn head, int order) {
+        int newOrder = 0;
+        if (order > 2 && random.nextBoolean()) {
+            newOrder = 2 + random.nextInt(order - 2);
+        }
+        // An uneven split halves the folio, and then again only the half with the head page, down to the new order.
+        boolean uneven = order > 2 && random.oneIn(3);
+        // "busy" would make the split fail, as if another task held a reference to the folio.
+        return unmapForMigration(head)
+                .then(goalOfOneStep(new Split(head, /* busy= */ false, newOrder, uneven)))
+                .then(finishAllWork());
+    }
+
+    // ---- the kernel's choices: KernelGoals calls these methods, which answer at random
+
     /**
      * Chooses the memory for a fault: a large folio if one fits, and else one page.
      *
@@ -204,28 +235,33 @@ final class RandomGoals extends KernelGoals {
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         boolean hasDynamicTagStorage = m.managed();
-        if (hasDynamicTagStorage && !m.mm(mm).vmas().at(va).mte() && random.nextBoolean()) {
-            // Place the page in tag storage, so that the kernel must later migrate it away to make room for tags.
-            Region region = random.pick(m.bounds().regions());
-            Pfn storageFrame = Pfn.of(region.tagStart() + random.nextInt(region.tagPages()));
-            Op inStorage = firstPossible(m, new Fault(mm, va, write, storageFrame));
-            if (inStorage != null) {
-                return inStorage;
+        if (hasDynamicTagStorage && !hasTagsEnabled(m, mm, va) && random.nextBoolean()) {
+            Op inTagStorage = faultIntoTagStorage(m, mm, va, write);
+            if (inTagStorage != null) {
+                return inTagStorage;
             }
         }
-        int largest = preset.isOn("large") ? m.bounds().order() : 0;
-        int firstOrderTried = random.oneIn(3) ? random.nextInt(largest + 1) : largest;
-        for (int tried = firstOrderTried; tried > 0; tried--) {
-            // The lambda below needs a variable that does not change.
-            int order = tried;
-            Va folioStart = Va.of(va.index() - va.index() % (1 << order));
-            Op large = withFreeFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
-            // The step is null if no folio of this order can be faulted in here.
-            if (large instanceof Large.Fault fault) {
+        int largestOrder = preset.isOn("large") ? m.bounds().order() : 0;
+        int firstOrderTried = random.oneIn(3) ? random.nextInt(largestOrder + 1) : largestOrder;
+        for (int order = firstOrderTried; order > 0; order--) {
+            if (largeFault(m, mm, va, order) instanceof Large.Fault fault) {
                 return maybeWaitForTagStorage(m, fault);
             }
         }
         return super.anonymousFault(m, mm, va, write);
+    }
+
+    /** Places the page in a random frame for tags, from which the kernel must later migrate it. Null if impossible. */
+    private @Nullable Op faultIntoTagStorage(Machine m, MmId mm, Va va, boolean write) {
+        Region region = random.pick(m.bounds().regions());
+        Pfn storageFrame = Pfn.of(region.tagStart() + random.nextInt(region.tagPages()));
+        return firstPossible(m, new Fault(mm, va, write, storageFrame));
+    }
+
+    /** The fault that maps a new folio of this order around an address, or null if that is impossible. */
+    private @Nullable Op largeFault(Machine m, MmId mm, Va va, int order) {
+        Va folioStart = Va.of(va.index() - va.index() % (1 << order));
+        return withFreeFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
     }
 
     /**
@@ -241,8 +277,6 @@ final class RandomGoals extends KernelGoals {
         // Prefer the allocation that waits. If the state does not allow it, take the ordinary fault.
         return firstPossible(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
     }
-
-    // ---- what the kernel does
 
     /** Whether the next step of a call handles all PTEs of a large folio at once. It mostly does. */
     @Override
@@ -270,9 +304,11 @@ final class RandomGoals extends KernelGoals {
         return random.nextInt(processes);
     }
 
+    // ---- allocation failures while tags are saved for swap
+
     /**
-     * Swaps a folio out, and injects allocation failures into the saves. A failed save leaves the folio in memory, and
-     * the goal tries again.
+     * Swaps a folio out, and injects allocation failures into the <em>saves</em>, the steps that copy the folio's tags
+     * aside. A failed save leaves the folio in memory, and the goal tries again.
      *
      * @param failing is asked before each save which of the save's allocations are to fail
      */
@@ -280,12 +316,15 @@ final class RandomGoals extends KernelGoals {
         Goal withoutFailures = swapOut(page);
         return m -> {
             Op op = withoutFailures.next(m);
-            // Inject a failure only into a step that saves tags, and only if the specification allows it to fail here.
-            if (op instanceof SavesTags save && firstPossible(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
+            if (op instanceof SavesTags save && mayFail(save, m)) {
                 return injectIfComparable(save, failing.get(), m);
             }
             return op;
         };
+    }
+
+    private boolean mayFail(SavesTags save, Machine m) {
+        return firstPossible(m, save.withTagalloc(Op.Alloc.FAILS)) != null;
     }
 
     /**
@@ -305,6 +344,10 @@ final class RandomGoals extends KernelGoals {
         return specificationFails ? injected : save.withTagalloc(Op.Alloc.OK);
     }
 
+    private Op.Alloc failAllocationSometimes(Bounds bounds) {
+        return random.oneIn(4) ? randomAllocationFailure(bounds, random) : Op.Alloc.OK;
+    }
+
     /**
      * Draws which allocation of a save fails, and whether later ones fail too. If folios have only one page, the first
      * to fail is among allocations 1 to 4.
@@ -319,20 +362,5 @@ final class RandomGoals extends KernelGoals {
     RandomGoals adaptFailuresTo(Compare compare) {
         implementationMayAllocateMore = compare.permitsDesignChoices();
         return this;
-    }
-
-    /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
-    private Goal split(Pfn head, int order) {
-        int newOrder = 0;
-        if (order > 2 && random.nextBoolean()) {
-            newOrder = 2 + random.nextInt(order - 2);
-        }
-        Goal unmapToMigrationEntries = unmapForMigration(head);
-        // An uneven split halves the folio, and then again only the half with the head page, down to the new order.
-        boolean uneven = order > 2 && random.oneIn(3);
-        // "busy" would make the split fail, as if another task held a reference to the folio.
-        return unmapToMigrationEntries
-                .then(goalOfOneStep(new Split(head, /* busy= */ false, newOrder, uneven)))
-                .then(finishAllWork());
     }
 }

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.guard.BusyLock;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
@@ -40,24 +41,50 @@ record RandomRaces(RandomNumbers random) {
     private static final int READER_ONE_IN = 4;
 
     /**
-     * Hardware updates a PTE just before the step writes that PTE for the nth time. This is the largest n. Unfolding a
-     * contpte block and changing it takes about that many writes.
+     * Hardware may update a PTE just before the step's nth write of it, and this is the largest n. Unfolding a contpte
+     * block and changing it writes a PTE about that often.
      */
-    private static final int MAX_RACED_WRITE = 6;
+    private static final int MAX_WRITES_OF_PTE = 6;
 
-    /** The largest n if hardware updates the PTE just before the step's nth read of it instead. */
-    private static final int MAX_RACED_READ = 24;
+    /** The same for the step's reads of the PTE. */
+    private static final int MAX_READS_OF_PTE = 24;
+
+    /**
+     * Adds races to the further steps of a run: PTE races if the machine has contpte, and lock races if the
+     * implementation uses trylocks.
+     */
+    static void enableIn(LiveRun run, RandomNumbers random) {
+        // An implementation that finds a lock busy may put off freeing memory, and a leak could then go unnoticed. So
+        // half of the runs have no lock races.
+        boolean hasLockRaces = run.triesLocks() && random.nextBoolean();
+        // A run that compares only the results of steps gets no races.
+        if (run.twin().comparison() == Compare.RESULTS) {
+            return;
+        }
+        RandomRaces races = new RandomRaces(random);
+        boolean hasContpte = run.machine().bounds().cont() > 1;
+        int lockRaceOneIn = hasLockRaces ? random.pick(LOCK_RACE_ONE_IN) : 0;
+        run.withRaces((op, before) -> {
+            Op step = hasLockRaces ? races.maybeAddLockRace(op, lockRaceOneIn) : op;
+            return hasContpte ? races.maybeAddPteRace(step, before) : step;
+        });
+    }
+
+    /**
+     * Adds a lock race with a chance of one in {@code oneIn}, unless the step has a race already. The race mostly hits
+     * the step's first trylock, since most steps have only one.
+     */
+    private Op maybeAddLockRace(Op op, int oneIn) {
+        if (op instanceof Raced || !random.oneIn(oneIn)) {
+            return op;
+        }
+        int failingTrylock = random.nextBoolean() ? 1 : random.nextLogUniform(BusyLock.MOST_TRYLOCKS);
+        return new Raced(op, new LockRace(failingTrylock));
+    }
 
     /** Returns the step, perhaps with a race. The race hits a PTE in a contpte block that the step changes. */
-    Op addPteRaceTo(Op op, Machine before) {
-        // After a race, the whole states of the two models are compared. That is slow on a large machine, so only few
-        // steps get a race there.
-        boolean getsRace;
-        if (ModelSize.isLarge(before.bounds())) {
-            getsRace = random.oneIn(ModelSize.stepsPerComparison(before.bounds()));
-        } else {
-            getsRace = !random.oneIn(3);
-        }
+    private Op maybeAddPteRace(Op op, Machine before) {
+        boolean getsRace = drawWhetherStepGetsPteRace(before.bounds());
         // A step keeps a race that it already has. A rejected step (guard() is not null) changes no PTE.
         if (!getsRace || op instanceof Raced || op.guard(before) != null) {
             return op;
@@ -65,12 +92,23 @@ record RandomRaces(RandomNumbers random) {
         Machine after = op.step(before).machine();
         for (MmId mm : before.mms().keys()) {
             List<Va> changed = changedPtes(before, after, mm);
-            PteRace race = changed.isEmpty() ? null : raceNear(before, after, mm, random.pick(changed));
+            if (changed.isEmpty()) {
+                continue;
+            }
+            PteRace race = raceNear(before, after, mm, random.pick(changed));
             if (race != null && race.isPossible(before)) {
                 return new Raced(op, race);
             }
         }
         return op;
+    }
+
+    private boolean drawWhetherStepGetsPteRace(Bounds bounds) {
+        if (ModelSize.isLarge(bounds)) {
+            // After a race, the whole states of the two models are compared. That is slow here, so races are rare.
+            return random.oneIn(ModelSize.stepsPerComparison(bounds));
+        }
+        return !random.oneIn(3);
     }
 
     /** The addresses whose PTEs differ between two states. */
@@ -91,16 +129,22 @@ record RandomRaces(RandomNumbers random) {
      */
     private @Nullable PteRace raceNear(Machine before, Machine after, MmId mm, Va changed) {
         List<Va> block = PteRace.blockAround(before.bounds(), changed);
+        // Favour the changed PTE itself, and the two ends of its block.
         Va va = random.pick(List.of(changed, block.get(0), block.get(block.size() - 1), random.pick(block)));
+        if (random.oneIn(READER_ONE_IN)) {
+            return raceWithLocklessReader(mm, va, block.size());
+        }
+        return raceWithHardware(before, after, mm, va);
+    }
+
+    /** Draws a load or store, for which hardware sets a bit in the PTE. Null if there is no bit to set. */
+    private @Nullable PteRace raceWithHardware(Machine before, Machine after, MmId mm, Va va) {
         List<Pte.Present> ptesBeforeAndAfter = Stream.of(before, after)
                 .flatMap(m -> Stream.ofNullable(m.mm(mm).present(va)))
                 .toList();
         boolean canBecomeDirty =
                 ptesBeforeAndAfter.stream().anyMatch(pte -> pte.prot().writable() && !pte.dirty());
         boolean canBecomeYoung = ptesBeforeAndAfter.stream().anyMatch(pte -> pte.age() != AccessFlag.YOUNG);
-        if (random.oneIn(READER_ONE_IN)) {
-            return raceWithLocklessReader(mm, va, block.size());
-        }
         if (!canBecomeDirty && !canBecomeYoung) {
             return null;
         }
@@ -110,52 +154,21 @@ record RandomRaces(RandomNumbers random) {
         // Most races come just before the step writes the PTE. The step has done its reads by then, so it may overwrite
         // the bit that hardware has just set.
         boolean beforeWrite = !random.oneIn(6);
-        int number = random.nextLogUniform(beforeWrite ? MAX_RACED_WRITE : MAX_RACED_READ);
-        return new PteRace(access, mm, va, beforeWrite, number);
+        int nth = random.nextLogUniform(beforeWrite ? MAX_WRITES_OF_PTE : MAX_READS_OF_PTE);
+        return new PteRace(access, mm, va, beforeWrite, nth);
     }
 
-    /**
-     * Draws a race with a lockless reader. If {@code beforeWrite} is set, the whole read happens just before the step's
-     * nth write to the block. Otherwise the whole step happens just before the reader's nth read of a PTE.
-     */
+    /** Draws a race with a lockless reader. Either side may be the one that is interrupted by the other. */
     private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {
-        boolean beforeWrite = random.oneIn(3);
         // Allow for about two accesses to each PTE of the block.
         int accessesOfBlock = 2 * ptesPerBlock;
-        int nth = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.nextLogUniform(accessesOfBlock));
-        return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, nth);
-    }
-
-    /**
-     * Adds a lock race with a chance of one in {@code oneIn}. The race mostly hits the step's first trylock, since most
-     * steps have only one.
-     */
-    private Op addLockRaceTo(Op op, int oneIn) {
-        if (op instanceof Raced || !random.oneIn(oneIn)) {
-            return op;
+        if (random.oneIn(3)) {
+            // The reader does all its work just before the step's nth write to the block.
+            int nthWrite = 1 + random.nextInt(accessesOfBlock + 1);
+            return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ true, nthWrite);
         }
-        int failingTrylock = random.nextBoolean() ? 1 : random.nextLogUniform(BusyLock.MOST_TRYLOCKS);
-        return new Raced(op, new LockRace(failingTrylock));
-    }
-
-    /**
-     * Adds races to the further steps of a run: PTE races if the machine has contpte, and lock races if the
-     * implementation uses trylocks.
-     */
-    static void enableIn(LiveRun run, RandomNumbers random) {
-        // An implementation that finds a lock busy may put off freeing memory, and a leak could then go unnoticed. So
-        // half of the runs have no lock races.
-        boolean hasLockRaces = run.triesLocks() && random.nextBoolean();
-        // A run that compares only the results of steps gets no races.
-        if (run.twin().comparison() == Compare.RESULTS) {
-            return;
-        }
-        RandomRaces racer = new RandomRaces(random);
-        boolean hasContpte = run.machine().bounds().cont() > 1;
-        int lockRaceOneIn = hasLockRaces ? random.pick(LOCK_RACE_ONE_IN) : 0;
-        run.withRaces((op, before) -> {
-            Op step = hasLockRaces ? racer.addLockRaceTo(op, lockRaceOneIn) : op;
-            return hasContpte ? racer.addPteRaceTo(step, before) : step;
-        });
+        // The whole step happens just before the reader's nth read of a PTE.
+        int nthRead = 1 + random.nextLogUniform(accessesOfBlock);
+        return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ false, nthRead);
     }
 }

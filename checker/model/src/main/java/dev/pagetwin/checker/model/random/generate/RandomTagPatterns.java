@@ -27,7 +27,7 @@ final class RandomTagPatterns extends KernelGoals {
     private static final int MOST_STRIPES = 16;
 
     /** The number of adjacent granules that {@link #tagFixedGranules} tags. */
-    private static final int DIFFERING_GRANULES = 4;
+    private static final int FIXED_GRANULE_COUNT = 4;
 
     /**
      * The patterns of tags that one step can store. A <em>heap</em> pattern divides the page into objects, and gives
@@ -68,13 +68,13 @@ final class RandomTagPatterns extends KernelGoals {
     private final RandomNumbers random;
 
     /** The number of objects in the {@link StoredPattern#COMMON_HEAP} of this run. */
-    private final int objectsOfCommonPage;
+    private final int objectsOfCommonHeap;
 
     RandomTagPatterns(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
         super(preset.bounds(), allowed);
         this.preset = preset;
         this.random = random;
-        this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
+        this.objectsOfCommonHeap = 1 + random.nextInt(preset.bounds().granules());
     }
 
     /**
@@ -101,7 +101,7 @@ final class RandomTagPatterns extends KernelGoals {
             case ANY_RANGE -> new TagRange(mm, va, random.pick(List.of(TagSpan.values())), tag);
             case FINEST_HEAP -> new TagHeap(mm, va, granules, tag);
             case ANY_HEAP -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
-            case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
+            case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonHeap, highestTag);
             case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.nextLogUniform(granules), tag);
         };
         // Store a single tag instead if the preset or the state does not allow the pattern.
@@ -134,12 +134,12 @@ final class RandomTagPatterns extends KernelGoals {
      * defeats weak checksums and partial comparisons.
      */
     private Goal tagFixedGranules(MmId mm, Va va, int highestTag) {
-        int groups = preset.bounds().granules() / DIFFERING_GRANULES;
-        // The group must be random, but the same for the whole run. objectsOfCommonPage happens to be such a number.
-        int group = objectsOfCommonPage % groups;
-        int first = group * DIFFERING_GRANULES;
+        int groups = preset.bounds().granules() / FIXED_GRANULE_COUNT;
+        // The group must be random, but the same for the whole run. objectsOfCommonHeap happens to be such a number.
+        int group = objectsOfCommonHeap % groups;
+        int first = group * FIXED_GRANULE_COUNT;
         Goal stores = Goal.REACHED;
-        for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
+        for (int granule = first; granule < first + FIXED_GRANULE_COUNT; granule++) {
             int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
             // A new page has tag 0 everywhere, so that tag needs no store.
             if (tag != 0) {

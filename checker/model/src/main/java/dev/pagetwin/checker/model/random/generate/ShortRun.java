@@ -105,19 +105,23 @@ public final class ShortRun {
             // A Raced step includes a race with another CPU. Half of the time, take the step without the race.
             Op step = op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op;
             boolean hasSucceeded = run.takeIfEnabled(step);
-            if (!hasSucceeded || random.oneIn(3)) {
-                continue;
+            if (hasSucceeded && !random.oneIn(3)) {
+                storeRandomTagsAfter(op);
             }
-            if (op instanceof Stg stg) {
-                run.takeStepsOf(goals.store(stg.mm(), stg.va()));
-            } else if (op instanceof Fault fault) {
-                run.takeStepsOf(goals.store(fault.mm(), fault.va()));
-            } else if (op instanceof Large.Fault fault) {
-                Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
-                run.takeStepsOf(goals.store(fault.mm(), pageOfFolio));
-                // Clear the dirty and access flags, so that the hardware can set them again in a race.
-                run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
-            }
+        }
+    }
+
+    /** Does nothing unless the step was a tag store or a fault. */
+    private void storeRandomTagsAfter(Op op) {
+        if (op instanceof Stg stg) {
+            run.takeStepsOf(goals.store(stg.mm(), stg.va()));
+        } else if (op instanceof Fault fault) {
+            run.takeStepsOf(goals.store(fault.mm(), fault.va()));
+        } else if (op instanceof Large.Fault fault) {
+            Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
+            run.takeStepsOf(goals.store(fault.mm(), pageOfFolio));
+            // Clear the dirty and access flags, so that the hardware can set them again in a race.
+            run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
         }
     }
 }
