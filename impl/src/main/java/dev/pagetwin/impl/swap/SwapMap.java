@@ -287,8 +287,8 @@ public final class SwapMap {
     }
 
     /**
-     * Frees a slot for which {@link #hasOnlyOneSwapEntry} is true. If {@code toSlotCache}, the slot goes to the swap slot cache
-     * instead of becoming free. The caller must account for it with {@link #accountForFreed}.
+     * Frees a slot for which {@link #hasOnlyOneSwapEntry} is true. If {@code toSlotCache}, the slot goes to the swap
+     * slot cache instead of becoming free. The caller must account for it with {@link #accountForFreed}.
      */
     public void freeUncounted(@SlotNo int slot, boolean toSlotCache) {
         map[slot] = (byte) (toSlotCache ? HAS_CACHE : 0);
