@@ -72,7 +72,7 @@ final class WatchRound {
         RunResult result;
         try {
             // The compiler may find further source files, whose directories are then watched too.
-            design.compile(context.progress(), saves::watchSourceDirectory);
+            design.compileIfJavaFile(context.progress(), saves::watchSourceDirectory);
             result = checkOnOtherThread(lastFailure, context);
         } catch (RuntimeException | Error e) {
             // If a file has changed meanwhile, the error may come from a half-written file. So do not report it.

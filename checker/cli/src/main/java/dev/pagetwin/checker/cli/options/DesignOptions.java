@@ -142,7 +142,7 @@ public final class DesignOptions {
      *     in that directory is read
      * @throws BadInput if the file cannot be compiled
      */
-    public void compile(Progress progress, Consumer<Path> onSourceDirectory) {
+    public void compileIfJavaFile(Progress progress, Consumer<Path> onSourceDirectory) {
         String designName = singleName();
         if (isJavaFile(designName)) {
             progress.at("compiling " + DesignSource.fileIn(designName), /* steps= */ 0, /* max= */ 0);

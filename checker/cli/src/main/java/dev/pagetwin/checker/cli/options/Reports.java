@@ -217,9 +217,9 @@ public final class Reports {
             return;
         }
         if (command.listsEveryTest()) {
-            command.print(report.listing(command.colours(), command.isQuiet()));
+            command.print(report.longText(command.colours(), command.isQuiet()));
         } else if (!command.isQuiet()) {
-            command.print(report.summary(command.colours()));
+            command.print(report.shortText(command.colours()));
         }
         Verdict verdict = report.result().verdict();
         String lastLine = Output.oneLine(report.result().lastLine());

@@ -100,7 +100,7 @@ final class ChosenRun {
     }
 
     private void requireWithinStepLimit() {
-        if (!fitsOnPage()) {
+        if (!isWithinStepLimit()) {
             throw tooLong();
         }
     }
@@ -163,7 +163,7 @@ final class ChosenRun {
     }
 
     /** Whether the run is short enough for the browser, which is sent the state after every step. */
-    boolean fitsOnPage() {
+    boolean isWithinStepLimit() {
         return run.ops().size() <= servedModel.maxSteps();
     }
 

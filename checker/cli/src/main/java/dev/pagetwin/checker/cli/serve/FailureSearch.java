@@ -122,7 +122,7 @@ final class FailureSearch {
     /** Checks whether a run fails. Adds the run to {@code runsToExtend} if it reaches a new state. */
     private void checkAndAddIfNew(ChosenRun run, List<ChosenRun> runsToExtend) {
         runsTried++;
-        if (!run.fitsOnPage()) {
+        if (!run.isWithinStepLimit()) {
             return;
         }
         if (run.hasFailed()) {

@@ -27,7 +27,7 @@ public record RunReport(String command, RunResult result) {
     private static final int MAX_TESTS_SHOWN = 3;
 
     /** The long text report: every test, and then what was tested. If {@code quiet}, only the new failures. */
-    public List<String> listing(Colours colours, boolean quiet) {
+    public List<String> longText(Colours colours, boolean quiet) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
             if (!quiet || test.isNewFailure()) {
@@ -48,7 +48,7 @@ public record RunReport(String command, RunResult result) {
      *   <li>what was tested.
      * </ol>
      */
-    public List<String> summary(Colours colours) {
+    public List<String> shortText(Colours colours) {
         List<String> lines = new ArrayList<>();
         addNewFailures(lines, colours);
         if (result.verdict() == Verdict.INCONCLUSIVE) {

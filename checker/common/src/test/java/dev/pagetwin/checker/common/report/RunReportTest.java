@@ -15,7 +15,7 @@ class RunReportTest {
                 TestResult.of("search", Verdict.INCONCLUSIVE, "cut short").withDetail("the reason");
         RunResult result = new RunResult(List.of(test), List.of("what was tested"));
 
-        assertThat(new RunReport("check", result).summary(Colours.PLAIN))
+        assertThat(new RunReport("check", result).shortText(Colours.PLAIN))
                 .containsSubsequence("search:", "the reason", "what was tested");
     }
 }

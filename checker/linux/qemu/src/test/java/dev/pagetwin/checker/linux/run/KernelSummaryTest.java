@@ -102,9 +102,9 @@ class KernelSummaryTest {
 
     @Test
     void untestedCodeIsExplainedUnlessSomethingFailed() {
-        assertThat(new RunReport("check", concluded(context(), UNTESTED)).summary(Colours.PLAIN))
+        assertThat(new RunReport("check", concluded(context(), UNTESTED)).shortText(Colours.PLAIN))
                 .contains("the last condition");
-        assertThat(new RunReport("check", concluded(context(), UNTESTED, LOST)).summary(Colours.PLAIN))
+        assertThat(new RunReport("check", concluded(context(), UNTESTED, LOST)).shortText(Colours.PLAIN))
                 .doesNotContain("the last condition");
     }
 
@@ -122,7 +122,7 @@ class KernelSummaryTest {
         }
         RunResult result = summary.report(List.of(UNTESTED), context(), "").writeFileAndSummarise(context(), false);
         Path file = out.resolve("pagetwin-report.txt");
-        assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
+        assertThat(String.join("\n", new RunReport("check", result).shortText(Colours.PLAIN)))
                 .containsSubsequence(
                         "never ran",
                         path + ":4",
@@ -243,7 +243,7 @@ class KernelSummaryTest {
 
         RunResult result = summary.report(List.of(LOST), context(), "").writeFileAndSummarise(context(), false);
 
-        assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
+        assertThat(String.join("\n", new RunReport("check", result).shortText(Colours.PLAIN)))
                 .containsSubsequence("lost tags", "Linux", "2 notes on what was skipped")
                 .doesNotContain("a feature", "9 transitions");
         assertThat(out.resolve("pagetwin-report.txt"))
