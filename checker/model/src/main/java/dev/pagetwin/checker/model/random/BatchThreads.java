@@ -28,6 +28,6 @@ record BatchThreads(int count) implements BatchWorkers {
                 count,
                 batches.size(),
                 index -> batches.get(index).execute(schedule, wanted),
-                executed -> executed.found() != null);
+                executed -> executed.wantedFailure() != null);
     }
 }

@@ -119,10 +119,10 @@ public final class RandomSearch {
                 failedReplays++;
                 return wanted.test(failure);
             });
-            runs += replays.tested().runs();
-            replays.unwanted().forEach(onUnwanted);
-            if (replays.found() != null) {
-                return replays.found();
+            runs += replays.totals().runs();
+            replays.unwantedFailures().forEach(onUnwanted);
+            if (replays.wantedFailure() != null) {
+                return replays.wantedFailure();
             }
         }
         return null;
@@ -143,11 +143,11 @@ public final class RandomSearch {
             List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
             for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.BatchResult executed = result.get();
-                addToTotals(executed.tested());
-                executed.unwanted().forEach(onUnwanted);
+                addToTotals(executed.totals());
+                executed.unwantedFailures().forEach(onUnwanted);
                 progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
-                if (executed.found() != null) {
-                    return executed.found();
+                if (executed.wantedFailure() != null) {
+                    return executed.wantedFailure();
                 }
             }
         }

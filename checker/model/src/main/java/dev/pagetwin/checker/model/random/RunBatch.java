@@ -30,11 +30,11 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
     /**
      * The result of a batch.
      *
-     * @param unwanted the failures that the caller was not looking for. The batch went on after each
-     * @param found the failure that the caller was looking for, which ended the batch; or null
+     * @param unwantedFailures the failures that the caller was not looking for. The batch went on after each
+     * @param wantedFailure the failure that the caller was looking for, which ended the batch; or null
      */
     public record BatchResult(
-            BatchTotals tested, List<RandomSearch.FailingRun> unwanted, RandomSearch.@Nullable FailingRun found) {}
+            BatchTotals totals, List<RandomSearch.FailingRun> unwantedFailures, RandomSearch.@Nullable FailingRun wantedFailure) {}
 
     /** The run with this index in the batch. */
     PlannedRun planRun(RunSchedule schedule, int index) {

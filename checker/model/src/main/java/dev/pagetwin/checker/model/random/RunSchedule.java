@@ -231,7 +231,7 @@ public final class RunSchedule {
      * swap-outs). {@code index} is its number among such runs.
      */
     public PlannedRun planShortRun(long index, long seed) {
-        return shortRunPlanner.planSingleSteps(index, seed);
+        return shortRunPlanner.planWithoutActivityRuns(index, seed);
     }
 
     /**

@@ -124,12 +124,12 @@ final class ShortRunPlanner {
     /** Plans a run of any of the four kinds. {@code index} is its number among the runs of this planner. */
     PlannedRun plan(long index, long seed) {
         if (activityRunPresets.isEmpty()) {
-            return planSingleSteps(index, seed);
+            return planWithoutActivityRuns(index, seed);
         }
         if (ACTIVITY_RUNS.selects(index)) {
             return planActivityRun(ACTIVITY_RUNS.selectedBefore(index), seed);
         }
-        return planSingleSteps(ACTIVITY_RUNS.othersBefore(index), seed);
+        return planWithoutActivityRuns(ACTIVITY_RUNS.othersBefore(index), seed);
     }
 
     private PlannedRun planActivityRun(long index, long seed) {
@@ -145,7 +145,7 @@ final class ShortRunPlanner {
     }
 
     /** Plans a fresh run, a continued run or a sweep. {@code index} runs of these three kinds came before it. */
-    PlannedRun planSingleSteps(long index, long seed) {
+    PlannedRun planWithoutActivityRuns(long index, long seed) {
         if (bugStarts.isEmpty()) {
             return startPlanner.plan(PlannedRun.Origin.FRESH, freshStarts, index, seed);
         }

@@ -84,10 +84,10 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             try {
                 for (RunBatch batch : batches) {
                     RunBatch.BatchResult result = batch.execute(schedule, anyFailure);
-                    if (result.found() != null) {
+                    if (result.wantedFailure() != null) {
                         break;
                     }
-                    passed.add(result.tested());
+                    passed.add(result.totals());
                 }
             } catch (BadInput | Unsupported e) {
                 // The main process runs this batch again, and reports the error.
@@ -178,7 +178,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     private RunBatch.BatchResult repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
         RunBatch.BatchResult result = batch.execute(schedule, wanted);
-        boolean hasPassed = result.found() == null && result.unwanted().isEmpty();
+        boolean hasPassed = result.wantedFailure() == null && result.unwantedFailures().isEmpty();
         if (hasPassed) {
             throw design.exceptionForUnrepeatedFailure();
         }

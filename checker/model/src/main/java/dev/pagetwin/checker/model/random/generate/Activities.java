@@ -18,7 +18,7 @@ import java.util.List;
  * {@link FailingSaves} build their runs from activities. This class finds the page that an activity is about, and
  * leaves the steps to {@link ProcessActivities} or {@link KernelActivities}.
  *
- * <p>{@link #begin} returns a {@link Goal}: a function from the current state to the activity's next step. The caller
+ * <p>{@link #goalOf} returns a {@link Goal}: a function from the current state to the activity's next step. The caller
  * asks for one step at a time, and so can suspend an activity between any two steps. If an activity needs a lock that a
  * suspended activity holds, its goal just yields no more steps. {@link Goal#REACHED} is a goal without any steps, and
  * is returned for an activity that is impossible in the current state.
@@ -130,7 +130,7 @@ final class Activities {
     }
 
     /** Returns the goal of an activity that begins in this state. */
-    Goal begin(Activity activity, Machine m) {
+    Goal goalOf(Activity activity, Machine m) {
         int indexInRange = rangePages - 1 - activity.pageFromEnd();
         MmId mm = activity.mm();
         // The range begins at the lowest mapped address. vmas() has an entry for each mapped page.
@@ -143,18 +143,18 @@ final class Activities {
         // If the page is not mapped (mremap may have moved it away), use the first page of the range.
         Va va = isPageMapped ? start.plus(indexInRange) : start;
         if (!activity.kind().isOfProcess()) {
-            return kernelActivities.begin(activity.kind(), m, mm, va);
+            return kernelActivities.goalOf(activity.kind(), m, mm, va);
         }
         if (m.mmapLocked(mm)) {
             // The process is in another call, and cannot begin this one.
             return Goal.REACHED;
         }
-        return processActivities.begin(activity.kind(), m, mm, start, va);
+        return processActivities.goalOf(activity.kind(), m, mm, start, va);
     }
 
     /** Takes all steps of an activity on the specification alone. */
     Simulation simulateActivity(Activity activity, Machine from) {
-        return simulate(begin(activity, from), from, MAX_ACTIVITY_STEPS);
+        return simulate(goalOf(activity, from), from, MAX_ACTIVITY_STEPS);
     }
 
     /**

@@ -141,7 +141,7 @@ public final class ActivityRun {
         if (random.oneIn(3)) {
             pageFromEnd = random.nextInt(bounds.vas() / 2);
         }
-        Goal goal = activities.begin(new Activity(kind, mm, pageFromEnd), m);
+        Goal goal = activities.goalOf(new Activity(kind, mm, pageFromEnd), m);
         boolean suspendsEarly = random.oneIn(4);
         int folioPages = 1 << bounds.order();
         int steps = suspendsEarly ? 1 + random.nextInt(2 + folioPages) : Activities.MAX_ACTIVITY_STEPS;

@@ -131,11 +131,11 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
             // Save the tags once while the folio stays in memory, and then change them.
-            run.takeStepsOf(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
+            run.takeStepsOf(activities.goalOf(new Activity(Kind.WRITE_BACK, MM), run.machine()));
             storeTags(run, activities, taggedPageMask);
         }
         run.compareEvery(1);
-        Goal reclaim = activities.begin(new Activity(Kind.SWAP_OUT, MM), run.machine());
+        Goal reclaim = activities.goalOf(new Activity(Kind.SWAP_OUT, MM), run.machine());
         int allocations = swapOut(run, reclaim, failing);
         run.compareEvery(Integer.MAX_VALUE);
         // Read back and free all memory, but keep the process alive for the next case.

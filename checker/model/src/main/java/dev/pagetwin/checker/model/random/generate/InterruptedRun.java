@@ -76,7 +76,7 @@ record InterruptedRun(
     }
 
     /** Whether the victim is a fault on a page that was just swapped out. */
-    boolean suspendsSwapFault() {
+    boolean interruptsSwapFault() {
         return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
     }
 
@@ -84,7 +84,7 @@ record InterruptedRun(
      * The combinations of test parameters that this run covers, for the {@link InterruptedRunSelector}. Most are pairs,
      * such as {@code [SHMEM, ASYNC]}, and a few are longer.
      */
-    List<List<Object>> testedPairs() {
+    List<List<Object>> testedCombinations() {
         // The history lists the activities that led to the start state.
         List<Object> ownParameters = List.of(start.history(), victim);
         List<List<Object>> combinations = new ArrayList<>(situation.testedPairs(ownParameters));
@@ -158,7 +158,7 @@ record InterruptedRun(
                 activities.simulateActivity(victim, start.state()).steps();
         Set<Case> cases = new LinkedHashSet<>();
         for (int stepsTaken = 1; stepsTaken < victimSteps.size(); stepsTaken++) {
-            Goal victimGoal = activities.begin(victim, start.state());
+            Goal victimGoal = activities.goalOf(victim, start.state());
             Machine suspended = simulate(victimGoal, start.state(), stepsTaken).endState();
             Op nextVictimStep = victimSteps.get(stepsTaken);
             for (List<Op> interruption : listInterruptions(activities, suspended, nextVictimStep)) {
@@ -205,7 +205,7 @@ record InterruptedRun(
     /** Suspends the victim after some steps, takes the steps of the interruption, and resumes the victim. */
     private Case planCase(Activities activities, int interruptedAfter, List<Op> interruption) {
         // A goal yields the victim's next step in any state, so it can go on after the interruption.
-        Goal victimGoal = activities.begin(victim, start.state());
+        Goal victimGoal = activities.goalOf(victim, start.state());
         Simulation beginning = simulate(victimGoal, start.state(), interruptedAfter);
         Machine m = beginning.endState();
         for (Op op : interruption) {

@@ -47,7 +47,7 @@ record InterruptedRunSelector(Design design) {
         return RaceSituation.ofPrivatePages(this::designSupports).stream()
                 .filter(this::designHasOwnSwapCode)
                 .flatMap(situation -> allRunsIn(situation, /* maxHistoryLength= */ 1).stream())
-                .filter(InterruptedRun::suspendsSwapFault)
+                .filter(InterruptedRun::interruptsSwapFault)
                 .toList();
     }
 
@@ -78,7 +78,7 @@ record InterruptedRunSelector(Design design) {
      * situation that selects a path through the generic code, such as shmem.
      */
     private List<List<Object>> combinationsOf(InterruptedRun run) {
-        List<List<Object>> combinations = new ArrayList<>(run.testedPairs());
+        List<List<Object>> combinations = new ArrayList<>(run.testedCombinations());
         if (!design.hasOnlyHooks()) {
             for (Object value : run.situation().valuesThatSelectCodePaths()) {
                 combinations.add(List.of(run.start().history(), run.victim(), value));

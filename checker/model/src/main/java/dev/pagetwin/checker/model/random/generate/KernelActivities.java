@@ -47,7 +47,7 @@ final class KernelActivities extends KernelGoals {
     }
 
     /** The goal of the kernel's activity on the folio or swap slot behind an address. */
-    Goal begin(Kind kind, Machine m, MmId mm, Va va) {
+    Goal goalOf(Kind kind, Machine m, MmId mm, Va va) {
         if (kind == Kind.SWAPOFF) {
             return swapoffAndOn(m, mm, va);
         }

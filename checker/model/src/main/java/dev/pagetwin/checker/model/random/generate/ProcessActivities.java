@@ -74,7 +74,7 @@ final class ProcessActivities extends KernelGoals {
      *
      * @param start the first address of the process's range
      */
-    Goal begin(Kind kind, Machine m, MmId mm, Va start, Va va) {
+    Goal goalOf(Kind kind, Machine m, MmId mm, Va start, Va va) {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
             case READ -> faultIn(mm, va, /* write= */ false, NO_PREFERENCE);

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * in which races begin.
  *
  * @param device the kind of swap device
- * @param neighbour where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
+ * @param neighbourPlace where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
  *     which can take over a slot or a frame that has just been freed
  */
 record RaceSituation(
@@ -28,7 +28,7 @@ record RaceSituation(
         Device device,
         TagStorage tagStorage,
         Tagging tagging,
-        NeighbourPlace neighbour,
+        NeighbourPlace neighbourPlace,
         Obstacle obstacle) {
     /** What the folio is: one private anonymous page, one shmem page, or an anonymous folio of two pages. */
     enum Memory {
@@ -161,7 +161,7 @@ record RaceSituation(
 
     /** Without a neighbour its place means nothing, and the IN_SWAP situation only repeats the RESIDENT one. */
     private boolean isDuplicate() {
-        return !tagging.hasNeighbour() && neighbour == NeighbourPlace.IN_SWAP;
+        return !tagging.hasNeighbour() && neighbourPlace == NeighbourPlace.IN_SWAP;
     }
 
     private boolean hasObstacle() {
@@ -195,7 +195,7 @@ record RaceSituation(
 
     private List<Object> valuesExceptObstacle() {
         return tagging.hasNeighbour()
-                ? List.of(memory, device, tagStorage, tagging, neighbour)
+                ? List.of(memory, device, tagStorage, tagging, neighbourPlace)
                 : List.of(memory, device, tagStorage, tagging);
     }
 

@@ -85,9 +85,9 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
             start = write(start, lastPageOfNeighbour(), tagging.neighbourHasTags());
         }
         start = write(start, lastPageOfFolio(), tagging.hasTags());
-        if (tagging.hasNeighbour() && situation.neighbour() == NeighbourPlace.IN_SWAP) {
+        if (tagging.hasNeighbour() && situation.neighbourPlace() == NeighbourPlace.IN_SWAP) {
             Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, /* pageFromEnd= */ pagesPerFolio());
-            start = start.then(activities.begin(swapOutNeighbour, start.state()));
+            start = start.then(activities.goalOf(swapOutNeighbour, start.state()));
         }
         return start;
     }
@@ -114,7 +114,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         for (int round = 0; round < maxActivities; round++) {
             for (Start start : List.copyOf(startsByState.values())) {
                 for (Kind kind : HISTORY_KINDS) {
-                    Goal goal = activities.begin(new Activity(kind, FIRST_MM), start.state());
+                    Goal goal = activities.goalOf(new Activity(kind, FIRST_MM), start.state());
                     Start next = start.then(goal).withHistoryExtendedBy(kind);
                     startsByState.putIfAbsent(next.state(), next);
                 }

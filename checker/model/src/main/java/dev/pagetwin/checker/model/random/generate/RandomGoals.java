@@ -142,7 +142,7 @@ final class RandomGoals extends KernelGoals {
 
     /** Faults a page in, and stores to it. */
     Goal write(MmId mm, Va va) {
-        return access(mm, va, /* write= */ true).then(store(mm, va));
+        return access(mm, va, /* write= */ true).then(storeTagsAndData(mm, va));
     }
 
     /** Enables tags for the whole PMD mapping at the address, or else for the page alone, and writes to the page. */
@@ -195,7 +195,7 @@ final class RandomGoals extends KernelGoals {
     }
 
     /** Stores tags and perhaps data, if the page is writable. */
-    Goal store(MmId mm, Va va) {
+    Goal storeTagsAndData(MmId mm, Va va) {
         Goal tagged = tagPatterns.storeTags(mm, va);
         int dataValues = preset.bounds().data();
         if (dataValues > 1 && random.nextBoolean()) {

@@ -114,12 +114,12 @@ public final class ShortRun {
     /** Does nothing unless the step was a tag store or a fault. */
     private void storeRandomTagsAfter(Op op) {
         if (op instanceof Stg stg) {
-            run.takeStepsOf(goals.store(stg.mm(), stg.va()));
+            run.takeStepsOf(goals.storeTagsAndData(stg.mm(), stg.va()));
         } else if (op instanceof Fault fault) {
-            run.takeStepsOf(goals.store(fault.mm(), fault.va()));
+            run.takeStepsOf(goals.storeTagsAndData(fault.mm(), fault.va()));
         } else if (op instanceof Large.Fault fault) {
             Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
-            run.takeStepsOf(goals.store(fault.mm(), pageOfFolio));
+            run.takeStepsOf(goals.storeTagsAndData(fault.mm(), pageOfFolio));
             // Clear the dirty and access flags, so that the hardware can set them again in a race.
             run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
         }

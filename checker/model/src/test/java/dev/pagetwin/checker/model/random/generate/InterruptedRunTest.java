@@ -33,7 +33,7 @@ class InterruptedRunTest {
                     Obstacle.PROT_NONE, Obstacle.PIN
                 });
         Set<List<Object>> pairs =
-                RUNS.stream().flatMap(run -> run.testedPairs().stream()).collect(Collectors.toCollection(HashSet::new));
+                RUNS.stream().flatMap(run -> run.testedCombinations().stream()).collect(Collectors.toCollection(HashSet::new));
         assertThat(pairs.add(List.of(Memory.SHMEM, Obstacle.PIN)))
                 .as("the one pair that the model lacks")
                 .isTrue();
@@ -76,7 +76,7 @@ class InterruptedRunTest {
                         .isEqualTo(row.tagging().neighbourHasTags());
                 assertThat(mm.page(neighbour) == null)
                         .as("%s", row)
-                        .isEqualTo(row.neighbour() == NeighbourPlace.IN_SWAP);
+                        .isEqualTo(row.neighbourPlace() == NeighbourPlace.IN_SWAP);
             }
         }
     }
@@ -84,7 +84,7 @@ class InterruptedRunTest {
     @Test
     void aSwapFaultMeetsEachCombinationOfTaggingNeighbourAndDevice() {
         List<RaceSituation> rows = RUNS.stream()
-                .filter(run -> run.suspendsSwapFault() && run.victim().kind() == Kind.READ)
+                .filter(run -> run.interruptsSwapFault() && run.victim().kind() == Kind.READ)
                 .map(InterruptedRun::situation)
                 .toList();
         for (Tagging tagging : Tagging.values()) {
