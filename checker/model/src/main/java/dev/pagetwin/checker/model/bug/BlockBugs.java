@@ -17,9 +17,10 @@ import java.util.function.Function;
  * Deliberate bugs, which the checker must find, in the selection and reference counting of tag storage blocks.
  *
  * <p>A <i>block</i> is memory that holds the tags of several pages. While none of those pages is tagged, the block may
- * hold data instead. So a page must <i>reserve</i> its block before it uses tags. {@code take} and {@code release}
- * raise and lower the block's count of such pages, its {@code users}. A <i>region</i> is a range of pages together with
- * their blocks. The {@link RfcBlockRange} classes compute the blocks of a folio as the posted RFC patches did.
+ * hold data instead. So a page must <i>reserve</i> its block before it uses tags.
+ * {@code addUsers} and {@code removeUsers} raise and lower the block's count of such pages, its {@code users}. A
+ * <i>region</i> is a range of pages together with their blocks. The {@link RfcBlockRange} classes compute the blocks of
+ * a folio as the posted RFC patches did.
  *
  * <p>The arguments of {@code tagStorageBug} are the bug's id, the name of the small machine on which a search finds it,
  * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
