@@ -391,7 +391,7 @@ public final class TagDesigns {
         @Override
         public void swapSlotRead(int slot) {
             if (restoredBefore) {
-                erase(slot);
+                freeTags(slot);
             }
             restoredBefore = true;
         }

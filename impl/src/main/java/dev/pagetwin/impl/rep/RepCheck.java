@@ -75,7 +75,7 @@ public final class RepCheck {
      * being reserved if and only if such a fault is in progress.
      */
     private void checkTagStorageReservation() {
-        boolean isMarked = k.storage.anyClaimed();
+        boolean isMarked = k.storage.anyBeingReserved();
         boolean isFaultInProgress = k.calls.anyReserving();
         if (isMarked != isFaultInProgress) {
             throw new RepError("tag storage: " + (isMarked ? "is" : "is not") + " being reserved, and "

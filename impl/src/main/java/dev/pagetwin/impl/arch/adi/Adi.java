@@ -49,7 +49,7 @@ public class Adi implements ArchHooks {
 
     /** An empty store. Linux has 256 descriptors that cover 8 MiB each. The model has two that cover two pages each. */
     private TagStore newStore() {
-        return new TagStore(descriptors(), span(), env().geometry().tagBytes());
+        return new TagStore(descriptors(), pagesPerDescriptor(), env().geometry().tagBytes());
     }
 
     /** The number of tag storage descriptors per address space. */
@@ -58,7 +58,7 @@ public class Adi implements ArchHooks {
     }
 
     /** The maximum number of pages per tag storage descriptor. */
-    protected int span() {
+    protected int pagesPerDescriptor() {
         return PAGES_PER_DESCRIPTOR;
     }
 
@@ -104,7 +104,7 @@ public class Adi implements ArchHooks {
     public void copyHighpage(@PfnNo int to, @PfnNo int from) {
         env().copyTags(to, from);
         if (env().tagged(from)) {
-            publish(to);
+            markTagsValid(to);
         }
     }
 
@@ -120,7 +120,7 @@ public class Adi implements ArchHooks {
     public void setPte(int mm, @VpnNo int va, long newPte) {
         // Once user space can read the tags, they count as valid, whatever they are.
         if (PteCodec.exposesTags(newPte)) {
-            publish(PteCodec.pfn(newPte));
+            markTagsValid(PteCodec.pfn(newPte));
         }
     }
 
@@ -128,7 +128,7 @@ public class Adi implements ArchHooks {
      * Marks the page's tags as valid, without writing them. Takes {@code PG_mte_lock} first, as arm64 does, and then
      * sets {@code PG_mte_tagged}.
      */
-    protected final void publish(@PfnNo int pfn) {
+    protected final void markTagsValid(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {
             env().tryTagLock(pfn);
             env().setTagged(pfn);
@@ -166,12 +166,12 @@ public class Adi implements ArchHooks {
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
         // A PTE without ADI has nothing to save, which counts as success.
-        return !PteCodec.isTagged(oldPte) || save(mm, va, pfn);
+        return !PteCodec.isTagged(oldPte) || saveTags(mm, va, pfn);
     }
 
     @Override
     public boolean migrateOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn) {
-        return !PteCodec.isTagged(oldPte) || save(mm, va, pfn);
+        return !PteCodec.isTagged(oldPte) || saveTags(mm, va, pfn);
     }
 
     /**
@@ -179,9 +179,9 @@ public class Adi implements ArchHooks {
      * descriptor or memory is available. In Linux only a save that needs a new descriptor allocates memory. In the
      * model, the checker can make the allocation fail in every save.
      */
-    protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
+    protected boolean saveTags(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
-        int descriptor = store.covering(va);
+        int descriptor = store.descriptorOf(va);
         // The checker can make this allocation fail.
         if (!env().allocTagBuffer()) {
             return false;
@@ -191,7 +191,7 @@ public class Adi implements ArchHooks {
                 return false;
             }
             @VpnNo int lastVa = Ids.vpn(env().geometry().vas() - 1);
-            descriptor = store.claim(va, lastVa);
+            descriptor = store.assignFreeDescriptor(va, lastVa);
         }
         byte[] packed = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, packed);
@@ -203,14 +203,14 @@ public class Adi implements ArchHooks {
     @Override
     public void doSwapPage(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {
         if (PteCodec.isTagged(newPte)) {
-            restore(mm, va, pfn);
+            restoreTags(mm, va, pfn);
         }
     }
 
     /** {@code adi_restore_tags}: restores whatever the descriptor holds for the address, and drops one of its users. */
-    protected void restore(int mm, @VpnNo int va, @PfnNo int pfn) {
+    protected void restoreTags(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
-        int descriptor = store.covering(va);
+        int descriptor = store.descriptorOf(va);
         if (descriptor != TagStore.NO_DESCRIPTOR) {
             env().writeTags(pfn, store.get(descriptor, va));
             // Zero the saved copy.
@@ -238,7 +238,7 @@ public class Adi implements ArchHooks {
             // No address space has a swap entry for the slot, so there is no address to look up.
             return false;
         }
-        int descriptor = stores[mm].covering(va);
+        int descriptor = stores[mm].descriptorOf(va);
         if (descriptor == TagStore.NO_DESCRIPTOR) {
             return false;
         }
@@ -284,7 +284,7 @@ public class Adi implements ArchHooks {
 
     @Override
     public long[] save() {
-        int longsPerStore = stores[0].words();
+        int longsPerStore = stores[0].snapshotLongs();
         long[] saved = new long[stores.length * longsPerStore];
         for (int mm = 0; mm < stores.length; mm++) {
             stores[mm].save(saved, mm * longsPerStore);
@@ -294,7 +294,7 @@ public class Adi implements ArchHooks {
 
     @Override
     public void load(long[] saved) {
-        int longsPerStore = stores[0].words();
+        int longsPerStore = stores[0].snapshotLongs();
         for (int mm = 0; mm < stores.length; mm++) {
             stores[mm].load(saved, mm * longsPerStore);
         }

@@ -35,14 +35,14 @@ public class AdiRepaired extends Adi {
 
     /** A descriptor covers one page. */
     @Override
-    protected int span() {
+    protected int pagesPerDescriptor() {
         return 1;
     }
 
     /** Saves tags even if this PTE is not ADI-enabled, since another mapping may be. */
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
-        return save(mm, va, pfn);
+        return saveTags(mm, va, pfn);
     }
 
     /** Saves nothing: migration copies the tags before they can be read. */
@@ -71,14 +71,14 @@ public class AdiRepaired extends Adi {
             freeSavedTags(mm, va);
         } else {
             env().tryTagLock(pfn);
-            restore(mm, va, pfn);
+            restoreTags(mm, va, pfn);
             env().setTagged(pfn);
         }
     }
 
     /** Drops the reference on the descriptor of this address, if there is one, which frees its saved tags. */
     private void freeSavedTags(int mm, @VpnNo int va) {
-        int descriptor = store(mm).covering(va);
+        int descriptor = store(mm).descriptorOf(va);
         if (descriptor != TagStore.NO_DESCRIPTOR) {
             store(mm).dropUser(descriptor);
         }
@@ -116,9 +116,9 @@ public class AdiRepaired extends Adi {
      * If tags are saved for the address {@code from}, copies them into a new descriptor for the address {@code to}.
      */
     private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
-        int descriptor = store(mm).covering(from);
+        int descriptor = store(mm).descriptorOf(from);
         if (descriptor != TagStore.NO_DESCRIPTOR) {
-            int copy = store(toMm).claim(to, /* lastVa= */ to);
+            int copy = store(toMm).assignFreeDescriptor(to, /* lastVa= */ to);
             store(toMm).put(copy, to, store(mm).get(descriptor, from));
             store(toMm).addUser(copy);
         }
@@ -185,7 +185,7 @@ public class AdiRepaired extends Adi {
     @Override
     public long[] save() {
         long[] stores = super.save();
-        long[] saved = Arrays.copyOf(stores, stores.length + file.words());
+        long[] saved = Arrays.copyOf(stores, stores.length + file.snapshotLongs());
         file.save(saved, stores.length);
         return saved;
     }
@@ -193,6 +193,6 @@ public class AdiRepaired extends Adi {
     @Override
     public void load(long[] saved) {
         super.load(saved);
-        file.load(saved, saved.length - file.words());
+        file.load(saved, saved.length - file.snapshotLongs());
     }
 }

@@ -25,7 +25,7 @@ final class FileStore {
     }
 
     /** The number of longs that {@link #save} writes. */
-    int words() {
+    int snapshotLongs() {
         return saved.length * (1 + tagBytes);
     }
 

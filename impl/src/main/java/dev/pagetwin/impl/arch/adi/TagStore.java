@@ -64,7 +64,7 @@ final class TagStore {
     }
 
     /** The descriptor in use whose range has the page, or {@link #NO_DESCRIPTOR}. */
-    int covering(@VpnNo int va) {
+    int descriptorOf(@VpnNo int va) {
         for (int i = 0; i < users.length; i++) {
             if (users[i] > 0 && start[i] <= va && va <= end[i]) {
                 return i;
@@ -84,7 +84,7 @@ final class TagStore {
      * extends the range downwards, but the model does not.) Requires {@link #hasFree}. The descriptor counts as free
      * until {@link #addUser}.
      */
-    int claim(@VpnNo int va, @VpnNo int lastVa) {
+    int assignFreeDescriptor(@VpnNo int va, @VpnNo int lastVa) {
         for (int i = 0; i < users.length; i++) {
             if (users[i] == 0) {
                 start[i] = va;
@@ -102,16 +102,16 @@ final class TagStore {
     }
 
     void addUser(int descriptor) {
-        use(descriptor, 1);
+        changeUsers(descriptor, 1);
     }
 
     /** Drops a user. Dropping the last user frees the descriptor and its saved tags. */
     void dropUser(int descriptor) {
-        use(descriptor, -1);
+        changeUsers(descriptor, -1);
     }
 
     /** Adds 1 or -1 to the user count, which never rises above 127. At zero, resets the descriptor's tags and range. */
-    void use(int descriptor, int delta) {
+    void changeUsers(int descriptor, int delta) {
         users[descriptor] = Math.min(users[descriptor] + delta, Byte.MAX_VALUE);
         if (users[descriptor] == 0) {
             Arrays.fill(tags[descriptor], (byte) 0);
@@ -133,7 +133,7 @@ final class TagStore {
      * The number of longs that {@link #save} writes for a snapshot of the kernel. Each descriptor takes three longs for
      * its start, end and users, and one long for each tag byte.
      */
-    int words() {
+    int snapshotLongs() {
         return users.length * (3 + tags[0].length);
     }
 

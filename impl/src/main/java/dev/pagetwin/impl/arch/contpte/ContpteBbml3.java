@@ -29,7 +29,7 @@ public class ContpteBbml3 extends ContpteTables {
 
     /** Flushes only this CPU. The new flags only allow more, so another CPU takes at most a spurious fault. */
     @Override
-    protected void flushFlags(int mm, int va) {
-        flushedLocally(mm, first(va), block());
+    protected void flushAfterSettingFlags(int mm, int va) {
+        flushedLocally(mm, blockStart(va), block());
     }
 }

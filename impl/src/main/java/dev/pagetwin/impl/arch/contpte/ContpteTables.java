@@ -49,13 +49,13 @@ public class ContpteTables extends FoldingPageTables {
     @Override
     public long get(int mm, @VpnNo int va) {
         long word = word(mm, va);
-        return PteCodec.isCont(word) ? gathered(mm, va, word) : PteCodec.canonical(word);
+        return PteCodec.isCont(word) ? withFlagsOfBlock(mm, va, word) : PteCodec.canonical(word);
     }
 
     /** {@code contpte_ptep_get}: gathers young and dirty from the whole block. Keeps {@code PTE_CONT}. */
-    protected long gathered(int mm, int va, long word) {
+    protected long withFlagsOfBlock(int mm, int va, long word) {
         long pte = word;
-        for (int i = first(va); i < first(va) + blockSize; i++) {
+        for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
             pte = PteCodec.withFlagsOf(pte, word(mm, i));
         }
         return PteCodec.canonical(pte);
@@ -68,9 +68,9 @@ public class ContpteTables extends FoldingPageTables {
     @Override
     public long getLockless(int mm, @VpnNo int va) {
         long pte = word(mm, va);
-        int neighbourVa = first(va);
+        int neighbourVa = blockStart(va);
         int retries = 0;
-        while (PteCodec.isCont(pte) && neighbourVa < first(va) + blockSize) {
+        while (PteCodec.isCont(pte) && neighbourVa < blockStart(va) + blockSize) {
             long neighbour = word(mm, neighbourVa);
             long expectedNeighbour = PteCodec.advance(pte, neighbourVa - va);
             if (isOfSameBlock(neighbour, expectedNeighbour)) {
@@ -81,7 +81,7 @@ public class ContpteTables extends FoldingPageTables {
             } else {
                 // The block has changed under the reader, so start again.
                 pte = word(mm, va);
-                neighbourVa = first(va);
+                neighbourVa = blockStart(va);
             }
         }
         return pte;
@@ -101,7 +101,7 @@ public class ContpteTables extends FoldingPageTables {
     @Override
     public void set(int mm, @VpnNo int va, long pte) {
         tryUnfold(mm, va);
-        long word = stripped(pte);
+        long word = withoutCopiedCont(pte);
         // Break-before-make: clear and flush the old PTE first, if this change requires it.
         breakFor(mm, va, word);
         write(mm, va, word);
@@ -110,29 +110,29 @@ public class ContpteTables extends FoldingPageTables {
     }
 
     /** {@code pte_mknoncont}: a PTE read from a contpte block must not carry {@code PTE_CONT} to its new location. */
-    protected long stripped(long pte) {
+    protected long withoutCopiedCont(long pte) {
         return PteCodec.withoutCont(pte);
     }
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (!PteCodec.isCont(word(mm, va))) {
-            super.setAccessFlags(mm, va, stripped(pte));
+            super.setAccessFlags(mm, va, withoutCopiedCont(pte));
             return;
         }
-        if (grants(mm, va, pte)) {
+        if (wholeBlockAllows(mm, va, pte)) {
             return;
         }
         if (PteCodec.prot(word(mm, va)) == PteCodec.prot(pte)) {
             // Only young or dirty changes. Set them in every PTE, so that the block stays folded.
-            for (int i = first(va); i < first(va) + blockSize; i++) {
+            for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
                 update(mm, i, word -> PteCodec.withFlagsOf(word, pte));
             }
-            flushFlags(mm, va);
+            flushAfterSettingFlags(mm, va);
         } else {
             // The protection of one page changes.
             tryUnfold(mm, va);
-            super.setAccessFlags(mm, va, stripped(pte));
+            super.setAccessFlags(mm, va, withoutCopiedCont(pte));
         }
     }
 
@@ -140,8 +140,8 @@ public class ContpteTables extends FoldingPageTables {
      * Whether every PTE of the block already has the protection of {@code pte}, and is young and dirty if {@code pte}
      * is. Checking only the PTE at {@code va} is not enough, because hardware may read any PTE of the block.
      */
-    protected boolean grants(int mm, int va, long pte) {
-        for (int i = first(va); i < first(va) + blockSize; i++) {
+    protected boolean wholeBlockAllows(int mm, int va, long pte) {
+        for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
             long word = word(mm, i);
             boolean hasSameAccess = PteCodec.prot(word) == PteCodec.prot(pte)
                     && PteCodec.isWritableAndDirty(word) == PteCodec.isWritableAndDirty(pte);
@@ -155,8 +155,8 @@ public class ContpteTables extends FoldingPageTables {
     }
 
     /** The flush after flags were set in a block. */
-    protected void flushFlags(int mm, int va) {
-        flushed(mm, first(va), blockSize);
+    protected void flushAfterSettingFlags(int mm, int va) {
+        flushed(mm, blockStart(va), blockSize);
     }
 
     /** The hardware's update on a write. It changes only this one PTE, and leaves the block folded. */
@@ -171,7 +171,7 @@ public class ContpteTables extends FoldingPageTables {
      */
     @Override
     public void hardwareYoung(int mm, @VpnNo int va) {
-        if (!PteCodec.isCont(word(mm, va)) || !anyYoung(mm, first(va))) {
+        if (!PteCodec.isCont(word(mm, va)) || !anyYoung(mm, blockStart(va))) {
             super.hardwareYoung(mm, va);
         }
     }
@@ -195,7 +195,7 @@ public class ContpteTables extends FoldingPageTables {
     /** The number of PTEs from {@code va} to the end of its block if that is folded, and otherwise 1. */
     @Override
     public int batchHint(int mm, @VpnNo int va) {
-        return PteCodec.isCont(word(mm, va)) ? first(va) + blockSize - va : 1;
+        return PteCodec.isCont(word(mm, va)) ? blockStart(va) + blockSize - va : 1;
     }
 
     // ---- several PTEs
@@ -223,8 +223,8 @@ public class ContpteTables extends FoldingPageTables {
         int end = va + count;
         // The folded part is the range, shrunk to block boundaries at both ends. It may be empty. For example, with
         // blocks of 4 PTEs, the range 3 to 12 has the folded part 4 to 11.
-        int startRoundedUp = first(va + blockSize - 1);
-        int endRoundedDown = first(end);
+        int startRoundedUp = blockStart(va + blockSize - 1);
+        int endRoundedDown = blockStart(end);
         int foldedStart = canFold ? Math.min(startRoundedUp, end) : end;
         int foldedEnd = Math.max(foldedStart, endRoundedDown);
         long firstFolded = PteCodec.withCont(PteCodec.advance(word, foldedStart - va));
@@ -252,16 +252,16 @@ public class ContpteTables extends FoldingPageTables {
 
     /** {@code contpte_try_unfold_partial}: unfolds partly covered blocks at both ends of the range. */
     protected void unfoldEnds(int mm, int va, int count) {
-        boolean startsInsideBlock = first(va) != va;
+        boolean startsInsideBlock = blockStart(va) != va;
         if (startsInsideBlock) {
             tryUnfold(mm, va);
         }
-        unfoldLast(mm, va, count);
+        unfoldLastBlock(mm, va, count);
     }
 
     /** Unfolds the block in which the range ends, unless the range reaches the end of that block. */
-    protected void unfoldLast(int mm, int va, int count) {
-        boolean endsInsideBlock = first(va + count) != va + count;
+    protected void unfoldLastBlock(int mm, int va, int count) {
+        boolean endsInsideBlock = blockStart(va + count) != va + count;
         if (endsInsideBlock) {
             tryUnfold(mm, va + count - 1);
         }
@@ -294,9 +294,9 @@ public class ContpteTables extends FoldingPageTables {
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         // Each end of the range moves outwards to the boundary of its block, if that block is folded.
-        int widenedStart = PteCodec.isCont(word(mm, va)) ? first(va) : va;
-        int last = end(va, count) - 1;
-        int widenedEnd = PteCodec.isCont(word(mm, last)) ? first(last) + blockSize : last + 1;
+        int widenedStart = PteCodec.isCont(word(mm, va)) ? blockStart(va) : va;
+        int last = endOfRange(va, count) - 1;
+        int widenedEnd = PteCodec.isCont(word(mm, last)) ? blockStart(last) + blockSize : last + 1;
         for (int i = widenedStart; i < widenedEnd; i++) {
             clearFlags(mm, i, flags);
         }
@@ -304,7 +304,7 @@ public class ContpteTables extends FoldingPageTables {
     }
 
     /** The exclusive end of the range of {@link #clearYoungDirtyAll}. A planted bug overrides this method. */
-    protected int end(int va, int count) {
+    protected int endOfRange(int va, int count) {
         return va + count;
     }
 
@@ -315,12 +315,12 @@ public class ContpteTables extends FoldingPageTables {
             return;
         }
         clearYoungOfBlock(mm, va);
-        flushed(mm, first(va), blockSize);
+        flushed(mm, blockStart(va), blockSize);
     }
 
     /** {@code contpte_ptep_test_and_clear_young}: clears young in the whole block without unfolding it. */
     protected void clearYoungOfBlock(int mm, int va) {
-        for (int i = first(va); i < first(va) + blockSize; i++) {
+        for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
             update(mm, i, PteCodec::mkOld);
         }
     }

@@ -26,12 +26,12 @@ public abstract class ContpteUnderTest extends ContpteTables {
      *
      * @throws WrongYoungBit if the answer is wrong
      */
-    protected final void checkingYoung(int mm, int va, int count, BooleanSupplier clearYoung) {
+    protected final void clearYoungAndCheckAnswer(int mm, int va, int count, BooleanSupplier clearYoung) {
         int last = va + count - 1;
         // The range, widened to whole folded blocks. This reads words() directly, because each call of word() would
         // give a racing CPU a chance to run.
-        int widenedStart = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
-        int widenedEnd = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + blockSize : last + 1;
+        int widenedStart = PteCodec.isCont(words()[at(mm, va)]) ? blockStart(va) : va;
+        int widenedEnd = PteCodec.isCont(words()[at(mm, last)]) ? blockStart(last) + blockSize : last + 1;
         boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
         boolean mayBeYoung = isRacing() || hasYoungWord(mm, widenedStart, widenedEnd);
         int youngWritesBefore = racedYoungWrites();

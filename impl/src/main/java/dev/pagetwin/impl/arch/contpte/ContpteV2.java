@@ -33,7 +33,7 @@ public class ContpteV2 extends PerPageTables {
     }
 
     @Override
-    protected boolean grants(int mm, int va, long pte) {
+    protected boolean wholeBlockAllows(int mm, int va, long pte) {
         return PteCodec.withoutCont(get(mm, Ids.vpn(va))) == pte;
     }
 

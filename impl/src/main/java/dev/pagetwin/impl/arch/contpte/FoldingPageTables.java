@@ -40,7 +40,7 @@ public abstract class FoldingPageTables extends PageTables {
     }
 
     /** The address of the first PTE in the block of {@code va}. */
-    protected final int first(int va) {
+    protected final int blockStart(int va) {
         return va & ~(blockSize - 1);
     }
 
@@ -83,7 +83,7 @@ public abstract class FoldingPageTables extends PageTables {
         // The address at which the folio's first page would be mapped.
         int headVa = va - (PteCodec.pfn(pte) - head);
         // The folio has the last page of the block. So it covers the block if it starts no later than the block.
-        return headVa <= first(va);
+        return headVa <= blockStart(va);
     }
 
     /** Whether all PTEs of the block map consecutive PFNs and match, ignoring young, dirty and {@code PTE_CONT}. */
@@ -118,7 +118,7 @@ public abstract class FoldingPageTables extends PageTables {
      * @param pte the PTE at {@code va}, from which the others are derived
      */
     protected void convert(int mm, int va, long pte, boolean cont) {
-        int first = first(va);
+        int first = blockStart(va);
         long pteOfFirstPage = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
         long newFirstPte = cont ? PteCodec.withCont(pteOfFirstPage) : pteOfFirstPage;
         // Break: clear the block and flush it, keeping the young and dirty bits of all its PTEs.
@@ -180,7 +180,7 @@ public abstract class FoldingPageTables extends PageTables {
 
     /** Checks the rules I1 to I4 for the block of a folded PTE. Returns an empty string if they hold. */
     private String describeMalformedBlock(int mm, int va, long word) {
-        int blockStart = first(va);
+        int blockStart = blockStart(va);
         if (blockStart + blockSize > vas()) {
             return "I1: contpte block extends past the address space";
         }

@@ -102,7 +102,7 @@ public final class HookedPageTables extends ContpteUnderTest {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
-        checkingYoung(mm, va, count, () -> design.clearYoungAll(mm, va, count));
+        clearYoungAndCheckAnswer(mm, va, count, () -> design.clearYoungAll(mm, va, count));
         flushed(mm, va, count);
     }
 

@@ -23,8 +23,8 @@ public class MteCached extends MteSwapTags {
     public void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {
         byte[] tags = savedTags(slot);
         if (tags != null) {
-            restore(slot, pfn, tags);
-            erase(slot);
+            restoreTags(slot, pfn, tags);
+            freeTags(slot);
             tagsOnlyInPage.set(slot);
         }
     }
@@ -33,15 +33,15 @@ public class MteCached extends MteSwapTags {
     public void swapCacheDropped(@PfnNo int pfn, @SlotNo int slot) {
         for (int i = 0; i < env().folioPages(pfn); i++) {
             if (tagsOnlyInPage.get(slot + i)) {
-                save(Ids.pfn(pfn + i), Ids.slot(slot + i));
+                saveTags(Ids.pfn(pfn + i), Ids.slot(slot + i));
             }
         }
     }
 
     @Override
-    protected boolean store(@SlotNo int slot, byte[] tags) {
+    protected boolean putTags(@SlotNo int slot, byte[] tags) {
         tagsOnlyInPage.clear(slot);
-        return super.store(slot, tags);
+        return super.putTags(slot, tags);
     }
 
     @Override

@@ -11,10 +11,10 @@ import java.util.stream.IntStream;
  */
 public class MteInline extends MteSwapTags {
     @Override
-    protected boolean save(@PfnNo int pfn, @SlotNo int slot) {
+    protected boolean saveTags(@PfnNo int pfn, @SlotNo int slot) {
         byte[] tags = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, tags);
-        return isUniform(tags) ? store(slot, tags) : super.save(pfn, slot);
+        return isUniform(tags) ? putTags(slot, tags) : super.saveTags(pfn, slot);
     }
 
     private boolean isUniform(byte[] tags) {

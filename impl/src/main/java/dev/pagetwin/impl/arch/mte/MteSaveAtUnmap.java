@@ -68,12 +68,12 @@ public class MteSaveAtUnmap extends MteSwapTags {
     /** Saves a shmem page's tags by slot, since {@code arch_unmap_one} is not called for shmem. */
     @Override
     public boolean shmemWritepage(int offset, @SlotNo int slot, @PfnNo int pfn) {
-        return !env().tagged(pfn) || save(pfn, slot);
+        return !env().tagged(pfn) || saveTags(pfn, slot);
     }
 
     /** Saves the page's tags by slot. An untagged page has nothing to save, which counts as success. */
     @Override
     public boolean unmapOne(int mm, @VpnNo int va, long oldPte, @PfnNo int pfn, @SlotNo int slot) {
-        return !env().tagged(pfn) || save(pfn, slot);
+        return !env().tagged(pfn) || saveTags(pfn, slot);
     }
 }

@@ -12,10 +12,10 @@ import java.util.function.Consumer;
  * tags spill to a file. A reviewer of the first MTE swap patch series suggested it.
  *
  * <p>{@link #swapRestore} must not do I/O. So when the kernel reads a slot from swap, this class prefetches the slot's
- * tags into memory, with {@link #stage}. They must stay there as long as the slot has {@code SWAP_HAS_CACHE}.
+ * tags into memory, with {@link #prefetchTags}. They must stay there as long as the slot has {@code SWAP_HAS_CACHE}.
  *
  * <p>Nothing tells this class when a slot loses {@code SWAP_HAS_CACHE}. So every few slot reads it scans the prefetched
- * slots, with {@link #unstage}, and releases the tags of those that have lost the flag.
+ * slots, with {@link #endPrefetches}, and releases the tags of those that have lost the flag.
  */
 public class MteSpilled extends MteSwapTags {
     private static final int MIN_READS_BETWEEN_SCANS = 8;
@@ -42,11 +42,11 @@ public class MteSpilled extends MteSwapTags {
         if (readsLeft == 0) {
             releaseUnneededPrefetches();
         }
-        stage(slot);
+        prefetchTags(slot);
     }
 
     private void releaseUnneededPrefetches() {
-        keptAtLastScan = unstage();
+        keptAtLastScan = endPrefetches();
         readsLeft = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
     }
 
@@ -58,7 +58,7 @@ public class MteSpilled extends MteSwapTags {
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
         // With every key declared needed, this call releases nothing and only counts.
-        int prefetched = tagStore().unstage(/* needed= */ key -> true);
+        int prefetched = tagStore().endPrefetches(/* needed= */ key -> true);
         // Each read since the last scan has prefetched at most one more slot.
         int maxReadsSinceScan = MIN_READS_BETWEEN_SCANS + keptAtLastScan;
         if (prefetched > keptAtLastScan + maxReadsSinceScan) {
@@ -80,7 +80,7 @@ public class MteSpilled extends MteSwapTags {
         super.load(saved);
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             if (env().slotHasCache(Ids.slot(slot))) {
-                stage(Ids.slot(slot));
+                prefetchTags(Ids.slot(slot));
             }
         }
         releaseUnneededPrefetches();

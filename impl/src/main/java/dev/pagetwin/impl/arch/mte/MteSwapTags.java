@@ -108,11 +108,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Guarantee.By(Guarantee.SAVE_SKIPS_UNTAGGED)
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         // An untagged page has nothing to save, which counts as success.
-        return !env().tagged(pfn) || save(pfn, slot);
+        return !env().tagged(pfn) || saveTags(pfn, slot);
     }
 
     /** {@code mte_save_tags}: saves the page's tags for the slot. Returns false on failure. */
-    protected boolean save(@PfnNo int pfn, @SlotNo int slot) {
+    protected boolean saveTags(@PfnNo int pfn, @SlotNo int slot) {
         // The checker can make this allocation fail.
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
@@ -121,7 +121,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
             createStoreAndBuffers();
         }
         env().readTags(pfn, saveBuffer);
-        return store(slot, saveBuffer);
+        return putTags(slot, saveBuffer);
     }
 
     /** Handles an allocation failure: stores nothing and keeps the slot's older saved tags. */
@@ -130,7 +130,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     /** Stores the slot's saved tags, replacing any older ones. */
-    protected boolean store(@SlotNo int slot, byte[] tags) {
+    protected boolean putTags(@SlotNo int slot, byte[] tags) {
         return putAndCount(key(slot), tags);
     }
 
@@ -152,7 +152,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         if (tagStore().get(key(slot), restoreBuffer)) {
-            restore(slot, pfn, restoreBuffer);
+            restoreTags(slot, pfn, restoreBuffer);
         }
     }
 
@@ -160,7 +160,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
      * {@code mte_restore_tags}: writes the tags, then sets {@code PG_mte_tagged}. Skips a tagged page, whose tags are
      * newer.
      */
-    protected void restore(@SlotNo int slot, @PfnNo int pfn, byte[] tags) {
+    protected void restoreTags(@SlotNo int slot, @PfnNo int pfn, byte[] tags) {
         // PG_mte_lock stays set on a tagged page, so this succeeds only for a page that has no tags yet.
         if (env().tryTagLock(pfn)) {
             env().writeTags(pfn, tags);
@@ -172,16 +172,16 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
      * Prefetches the slot's saved tags into memory. A store may keep tags in a file, but {@link #swapRestore} must not
      * do I/O.
      */
-    protected void stage(@SlotNo int slot) {
-        tagStore().stage(key(slot));
+    protected void prefetchTags(@SlotNo int slot) {
+        tagStore().prefetch(key(slot));
     }
 
     /**
      * Releases the prefetched tags of every slot that no longer has {@code SWAP_HAS_CACHE}. Returns the number of slots
      * whose tags stay prefetched.
      */
-    protected final int unstage() {
-        return tagStore().unstage(/* needed= */ key -> env().slotHasCache(slotOf(key)));
+    protected final int endPrefetches() {
+        return tagStore().endPrefetches(/* needed= */ key -> env().slotHasCache(slotOf(key)));
     }
 
     // ---- invalidate
@@ -189,7 +189,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Override
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapInvalidatePage(@SlotNo int slot) {
-        erase(slot);
+        freeTags(slot);
     }
 
     @Override
@@ -199,12 +199,12 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         int device = deviceOf(key(Ids.slot(first)));
         // Stop as soon as the device has no saved tags left.
         for (int i = 0; i < env().geometry().slotsPerDevice() && countByDevice[device] > 0; i++) {
-            erase(Ids.slot(first + i));
+            freeTags(Ids.slot(first + i));
         }
     }
 
     /** Frees the slot's saved tags, if any. */
-    protected final void erase(@SlotNo int slot) {
+    protected final void freeTags(@SlotNo int slot) {
         long key = key(slot);
         int sizeBefore = tagStore().size();
         tagStore().remove(key);
@@ -222,7 +222,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     public int untaggedSlots(@SlotNo int slot) {
         Geometry geometry = env().geometry();
         int slotsLeftOnDevice = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
-        int consecutiveKeysWithoutTags = tagStore().absent(key(slot));
+        int consecutiveKeysWithoutTags = tagStore().countAbsentFrom(key(slot));
         return Math.min(slotsLeftOnDevice, consecutiveKeysWithoutTags);
     }
 
@@ -231,7 +231,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
      * file-backed.
      */
     protected final byte @Nullable [] savedTags(@SlotNo int slot) {
-        return tagStore().read(key(slot), restoreBuffer) ? restoreBuffer : null;
+        return tagStore().getEvenFromFile(key(slot), restoreBuffer) ? restoreBuffer : null;
     }
 
     @Override

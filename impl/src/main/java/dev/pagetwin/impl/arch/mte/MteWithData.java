@@ -9,9 +9,9 @@ import dev.pagetwin.spec.id.SlotNo;
  */
 public class MteWithData extends MteSwapTags {
     @Override
-    protected boolean save(@PfnNo int pfn, @SlotNo int slot) {
+    protected boolean saveTags(@PfnNo int pfn, @SlotNo int slot) {
         byte[] tags = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, tags);
-        return store(slot, tags);
+        return putTags(slot, tags);
     }
 }

@@ -115,7 +115,7 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void free(@PfnNo int head, int pages) {
-        boolean hasReservedStorage = isDynamic() && releases(head, pages);
+        boolean hasReservedStorage = isDynamic() && mustReleaseStorage(head, pages);
         if (hasReservedStorage) {
             design.free(head, pages);
         }

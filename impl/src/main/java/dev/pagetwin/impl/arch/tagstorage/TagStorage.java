@@ -30,8 +30,8 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  *
  * <ul>
  *   <li>At allocation, by {@link #tryReserve}, if no data has to move.
- *   <li>In a later page fault. The fault calls {@link #claim}, migrates the data out of each block, and
- *       ends with {@link #finish} or {@link #abort}. Meanwhile, the page allocator gets no frame
+ *   <li>In a later page fault. The fault calls {@link #beginReservation}, migrates the data out of each block, and
+ *       ends with {@link #finishReservation} or {@link #abortReservation}. Meanwhile, the page allocator gets no frame
  *       of these blocks.
  * </ul>
  *
@@ -151,7 +151,7 @@ public class TagStorage {
     }
 
     /** Whether all tag storage is reserved while any {@code VM_MTE} VMA exists. */
-    public boolean claimsAll() {
+    public boolean reservesAllForTaggedVmas() {
         return policy == Claim.WHEN_TAGGED;
     }
 
@@ -160,7 +160,7 @@ public class TagStorage {
         boolean usesTags = false;
         for (int i = 0; isDynamic() && i < frames.pages(pfn); i++) {
             @PfnNo int subpage = Ids.pfn(frames.head(pfn) + i);
-            usesTags |= frames.reserved(subpage) || tagged(subpage);
+            usesTags |= frames.reserved(subpage) || hasTags(subpage);
         }
         return usesTags;
     }
@@ -192,7 +192,7 @@ public class TagStorage {
      * Tests, in order, the blocks that hold the tags of {@code pages} pages from {@code pfn}. Stops and returns false
      * if a block fails the test, or if a page has no block.
      */
-    protected final boolean visit(@PfnNo int pfn, int pages, BlockLayout.BlockTest test) {
+    protected final boolean allBlocksPass(@PfnNo int pfn, int pages, BlockLayout.BlockTest test) {
         return layout.allBlocksPass(pfn, pages, test);
     }
 
@@ -202,14 +202,14 @@ public class TagStorage {
     public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
         if (isDynamic() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
-            layout.forEachBlock(head, pages, this::take);
+            layout.forEachBlock(head, pages, this::addUsers);
             setReserved(head, pages);
         }
     }
 
     /** Whether each block of these pages holds tags already, or is free and not being reserved. */
     public boolean canReserveNow(@PfnNo int head, int pages) {
-        return visit(head, pages, (block, pagesInBlock) -> canAddUsersNow(block));
+        return allBlocksPass(head, pages, (block, pagesInBlock) -> canAddUsersNow(block));
     }
 
     /** Whether the block holds tags already, or is free and not being reserved. */
@@ -218,7 +218,7 @@ public class TagStorage {
     }
 
     /** Starts reserving the blocks of the folio around this page. */
-    public void claim(@PfnNo int pfn) {
+    public void beginReservation(@PfnNo int pfn) {
         mightSleep();
         markBeingReserved(pfn, true);
     }
@@ -238,26 +238,26 @@ public class TagStorage {
     }
 
     /** Completes a reservation once all its blocks are empty, and restores the parked tags. */
-    public void finish(@PfnNo int pfn) {
+    public void finishReservation(@PfnNo int pfn) {
         @PfnNo int head = frames.head(pfn);
         int pages = frames.pages(pfn);
         layout.forEachBlock(head, pages, (block, addedUsers) -> {
             beingReserved[block] = 0;
-            take(block, addedUsers);
+            addUsers(block, addedUsers);
         });
         setReserved(head, pages);
         for (int i = 0; i < pages; i++) {
-            restoreSavedTags(Ids.pfn(head + i));
+            restoreParkedTags(Ids.pfn(head + i));
         }
     }
 
     /** Aborts a reservation. Blocks without users become available for data. */
-    public void abort(@PfnNo int pfn) {
+    public void abortReservation(@PfnNo int pfn) {
         markBeingReserved(pfn, false);
     }
 
     /** Counts more pages as users of a block. If the block had no user, it first changes from data to tags. */
-    protected void take(@PfnNo int block, int addedUsers) {
+    protected void addUsers(@PfnNo int block, int addedUsers) {
         if (users[block] == 0) {
             switchToTags(block);
         }
@@ -301,15 +301,15 @@ public class TagStorage {
         if (!isDynamic()) {
             return;
         }
-        if (releases(head, pages)) {
+        if (mustReleaseStorage(head, pages)) {
             for (int i = 0; i < pages; i++) {
                 invalidateTags(Ids.pfn(head + i));
             }
-            layout.forEachBlock(head, pages, this::release);
+            layout.forEachBlock(head, pages, this::removeUsers);
         }
         for (int i = 0; i < pages; i++) {
             frames.setReserved(Ids.pfn(head + i), false);
-            freeSavedTags(Ids.pfn(head + i));
+            freeParkedTags(Ids.pfn(head + i));
         }
     }
 
@@ -317,12 +317,12 @@ public class TagStorage {
      * Whether freeing these pages must release tag storage. The pages were allocated together, so the first page's flag
      * stands for all of them.
      */
-    protected boolean releases(@PfnNo int head, int pages) {
+    protected boolean mustReleaseStorage(@PfnNo int head, int pages) {
         return frames.reserved(head);
     }
 
     /** Removes users from a block. When its last user is gone, the block goes back to the page allocator. */
-    protected void release(@PfnNo int block, int removedUsers) {
+    protected void removeUsers(@PfnNo int block, int removedUsers) {
         users[block] -= removedUsers;
         if (users[block] == 0) {
             switchToData(block);
@@ -365,7 +365,7 @@ public class TagStorage {
     // ---- parked tags
 
     /** Whether the page has {@code PG_mte_tagged} or parked tags. */
-    public boolean tagged(@PfnNo int pfn) {
+    public boolean hasTags(@PfnNo int pfn) {
         return frames.tagged(pfn) || isParked(pfn);
     }
 
@@ -375,22 +375,22 @@ public class TagStorage {
     }
 
     /** The parked tags of the page, or null. */
-    public byte @Nullable [] savedTags(@PfnNo int pfn) {
+    public byte @Nullable [] parkedTags(@PfnNo int pfn) {
         return isDynamic() ? parkedTagsByPfn.get(pfn) : null;
     }
 
     /** {@code mte_save_tags_by_pfn}: parks tags until the page gets tag storage or is freed. Must not sleep or fail. */
-    public void saveTags(@PfnNo int pfn, byte[] packed) {
+    public void parkTags(@PfnNo int pfn, byte[] packed) {
         parkedTagsByPfn.put(pfn, packed.clone());
     }
 
     /** Frees the parked tags of a page that is being freed. */
-    protected void freeSavedTags(@PfnNo int pfn) {
+    protected void freeParkedTags(@PfnNo int pfn) {
         parkedTagsByPfn.remove(pfn);
     }
 
     /** Restores the parked tags of a page that now has tag storage. */
-    protected void restoreSavedTags(@PfnNo int pfn) {
+    protected void restoreParkedTags(@PfnNo int pfn) {
         byte[] packed = parkedTagsByPfn.remove(pfn);
         if (packed != null) {
             // Linux's protocol for initialising tags: take PG_mte_lock, write the tags, and set PG_mte_tagged.
@@ -430,7 +430,7 @@ public class TagStorage {
     }
 
     /** Whether any tag storage block is being reserved. */
-    public boolean anyClaimed() {
+    public boolean anyBeingReserved() {
         for (byte flag : beingReserved) {
             if (flag != 0) {
                 return true;

@@ -16,7 +16,7 @@ public class TagStorageV2 extends TagStorage {
     }
 
     @Override
-    protected boolean releases(@PfnNo int head, int pages) {
+    protected boolean mustReleaseStorage(@PfnNo int head, int pages) {
         return frames.tagged(head);
     }
 }

@@ -19,14 +19,14 @@ public class TagStorageV3 extends TagStorage {
     @Override
     protected void setReserved(@PfnNo int head, int pages) {
         for (int i = 0; i < pages; i++) {
-            restoreSavedTags(Ids.pfn(head + i));
+            restoreParkedTags(Ids.pfn(head + i));
         }
         super.setReserved(head, pages);
     }
 
     @Override
-    public void saveTags(@PfnNo int pfn, byte[] packed) {
+    public void parkTags(@PfnNo int pfn, byte[] packed) {
         mightSleep();
-        super.saveTags(pfn, packed);
+        super.parkTags(pfn, packed);
     }
 }

@@ -69,7 +69,7 @@ public class Ptrace extends KernelPath {
 
     /** The granule's tag. Returns 0 if the page lacks {@code PG_mte_tagged}, because its stored tags are then stale. */
     private int tag(@PfnNo int pfn, int granule) {
-        return k.storage.tagged(pfn) ? k.frames.tag(pfn, granule) : 0;
+        return k.storage.hasTags(pfn) ? k.frames.tag(pfn, granule) : 0;
     }
 
     /**

@@ -58,7 +58,7 @@ public class Ksm extends KernelPath {
      * {@code memcmp_pages} reports a tagged page as different from every other page.
      */
     protected boolean comparable(@PfnNo int pfn) {
-        return !k.storage.tagged(pfn);
+        return !k.storage.hasTags(pfn);
     }
 
     // ---- protect

@@ -136,7 +136,7 @@ public class ZeroPage extends KernelPath {
 
     /** {@code pages_identical} with the zero page: whether the page is filled with zeroes and untagged. */
     protected boolean isUnused(@PfnNo int pfn) {
-        return k.frames.data(pfn) == 0 && !k.storage.tagged(pfn);
+        return k.frames.data(pfn) == 0 && !k.storage.hasTags(pfn);
     }
 
     /**

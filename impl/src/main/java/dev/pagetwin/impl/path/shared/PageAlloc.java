@@ -63,7 +63,7 @@ public class PageAlloc extends KernelPath {
     /** Whether a free frame is unavailable for data because it is reserved, or being reserved, for tags. */
     public boolean unavailableForData(@PfnNo int frame) {
         // One policy reserves all tag storage at once, for as long as any process has a VM_MTE VMA.
-        boolean allStorageIsReserved = k.storage.claimsAll() && k.mms.anyTagged();
+        boolean allStorageIsReserved = k.storage.reservesAllForTaggedVmas() && k.mms.anyTagged();
         return k.storage.unavailableForData(frame, allStorageIsReserved);
     }
 

@@ -60,7 +60,7 @@ public final class TagAccess implements ArchEnv {
      */
     @Override
     public void readTags(@PfnNo int pfn, byte[] packed) {
-        byte[] parked = storage.savedTags(pfn);
+        byte[] parked = storage.parkedTags(pfn);
         if (parked == null) {
             frames.readTags(pfn, packed);
         } else {
@@ -75,7 +75,7 @@ public final class TagAccess implements ArchEnv {
             frames.writeTags(pfn, packed);
         } else {
             // Park the tags.
-            storage.saveTags(pfn, packed);
+            storage.parkTags(pfn, packed);
         }
     }
 
@@ -86,7 +86,7 @@ public final class TagAccess implements ArchEnv {
             frames.zeroTags(pfn);
         } else {
             // Park tags that are all zero.
-            storage.saveTags(pfn, new byte[geometry.tagBytes()]);
+            storage.parkTags(pfn, new byte[geometry.tagBytes()]);
         }
     }
 
@@ -108,7 +108,7 @@ public final class TagAccess implements ArchEnv {
     /** Whether the page has initialised tags ({@code PG_mte_tagged}), as the running hook sees it. */
     @Override
     public boolean tagged(@PfnNo int pfn) {
-        return storage.tagged(pfn) && !staleFlags.readsStale(pfn);
+        return storage.hasTags(pfn) && !staleFlags.readsStale(pfn);
     }
 
     /**

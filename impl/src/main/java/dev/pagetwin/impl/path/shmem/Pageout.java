@@ -176,7 +176,7 @@ public class Pageout extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        boolean savesTags = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
+        boolean savesTags = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.hasTags(pfn);
         // The step allocates memory only to save tags. If it saves none, there is no allocation that could fail.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }

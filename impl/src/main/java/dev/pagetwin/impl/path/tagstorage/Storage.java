@@ -93,7 +93,7 @@ public class Storage extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         // Keep new data out of all the folio's blocks. Despite its name, this is not the step claim() below.
-        k.storage.claim(pfn);
+        k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
         // Record the reservation in progress. That record also serves as the tag storage mutex.
         k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ false);
@@ -167,7 +167,7 @@ public class Storage extends KernelPath {
 
     /** Gives the folio its tag storage, and ends the fault. */
     private void finishReservation(int mm, @PfnNo int pfn) {
-        k.storage.finish(pfn);
+        k.storage.finishReservation(pfn);
         boolean isNewFolio = k.calls.allocating(mm);
         if (isNewFolio) {
             k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
@@ -244,7 +244,7 @@ public class Storage extends KernelPath {
      * passed only for the use of subclasses.
      */
     protected void abort(@PfnNo int pfn, int why) {
-        k.storage.abort(pfn);
+        k.storage.abortReservation(pfn);
     }
 
     /**

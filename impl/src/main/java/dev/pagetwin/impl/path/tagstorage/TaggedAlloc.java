@@ -39,7 +39,7 @@ public class TaggedAlloc extends KernelPath {
         }
         alloc(pfn, order);
         // Keep new data out of the folio's blocks.
-        k.storage.claim(pfn);
+        k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
         // Record the fault in progress, so that Storage can continue it.
         k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ true);

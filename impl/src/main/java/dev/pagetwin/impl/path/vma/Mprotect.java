@@ -140,7 +140,7 @@ public class Mprotect extends KernelPath {
      */
     public boolean needsTagInit(long newPte) {
         @PfnNo int pfn = PteCodec.pfn(newPte);
-        return PteCodec.exposesTags(newPte) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
+        return PteCodec.exposesTags(newPte) && k.storage.hasStorage(pfn) && !k.storage.hasTags(pfn);
     }
 
     // ---- PTE update

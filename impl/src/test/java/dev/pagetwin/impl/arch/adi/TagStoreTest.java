@@ -12,54 +12,54 @@ class TagStoreTest {
 
     @Test
     void aRangeBeginsAtThePageAndIsAsLongAsASpan() {
-        store.use(store.claim(2, LAST), 1);
-        assertThat(store.covering(1)).isEqualTo(-1);
-        assertThat(store.covering(2)).isZero();
-        assertThat(store.covering(5)).isZero();
-        assertThat(store.covering(6)).isEqualTo(-1);
+        store.changeUsers(store.assignFreeDescriptor(2, LAST), 1);
+        assertThat(store.descriptorOf(1)).isEqualTo(-1);
+        assertThat(store.descriptorOf(2)).isZero();
+        assertThat(store.descriptorOf(5)).isZero();
+        assertThat(store.descriptorOf(6)).isEqualTo(-1);
     }
 
     @Test
     void aRangeEndsBeforeTheNextOne() {
-        store.use(store.claim(4, LAST), 1);
-        int lower = store.claim(2, LAST);
-        store.use(lower, 1);
+        store.changeUsers(store.assignFreeDescriptor(4, LAST), 1);
+        int lower = store.assignFreeDescriptor(2, LAST);
+        store.changeUsers(lower, 1);
         assertThat(store.end(lower)).isEqualTo(3);
-        assertThat(store.covering(3)).isEqualTo(lower);
+        assertThat(store.descriptorOf(3)).isEqualTo(lower);
     }
 
     @Test
     void aRangeEndsWithTheAddressSpace() {
-        assertThat(store.end(store.claim(8, LAST))).isEqualTo(LAST);
+        assertThat(store.end(store.assignFreeDescriptor(8, LAST))).isEqualTo(LAST);
     }
 
     @Test
     void allocationFailsWhenAllDescriptorsAreInUse() {
-        store.use(store.claim(0, LAST), 1);
+        store.changeUsers(store.assignFreeDescriptor(0, LAST), 1);
         assertThat(store.hasFree()).as("a block is free").isTrue();
-        store.use(store.claim(4, LAST), 1);
+        store.changeUsers(store.assignFreeDescriptor(4, LAST), 1);
         assertThat(store.hasFree()).as("a block is free").isFalse();
-        assertThatThrownBy(() -> store.claim(8, LAST)).hasMessage("no descriptor is free");
+        assertThatThrownBy(() -> store.assignFreeDescriptor(8, LAST)).hasMessage("no descriptor is free");
     }
 
     @Test
     void theLastUserFreesTheTagsOfTheWholeRange() {
-        int descriptor = store.claim(0, LAST);
-        store.use(descriptor, 1);
-        store.use(descriptor, 1);
+        int descriptor = store.assignFreeDescriptor(0, LAST);
+        store.changeUsers(descriptor, 1);
+        store.changeUsers(descriptor, 1);
         store.put(descriptor, 1, new byte[] {7});
-        store.use(descriptor, -1);
-        assertThat(store.get(store.covering(1), 1)).containsExactly(7);
-        store.use(descriptor, -1);
-        assertThat(store.covering(1)).isEqualTo(-1);
-        assertThat(store.get(store.claim(0, LAST), 1)).containsExactly(0);
+        store.changeUsers(descriptor, -1);
+        assertThat(store.get(store.descriptorOf(1), 1)).containsExactly(7);
+        store.changeUsers(descriptor, -1);
+        assertThat(store.descriptorOf(1)).isEqualTo(-1);
+        assertThat(store.get(store.assignFreeDescriptor(0, LAST), 1)).containsExactly(0);
     }
 
     @Test
     void userCountsDoNotOverflow() {
-        int descriptor = store.claim(0, LAST);
+        int descriptor = store.assignFreeDescriptor(0, LAST);
         for (int i = 0; i < 1000; i++) {
-            store.use(descriptor, 1);
+            store.changeUsers(descriptor, 1);
         }
         assertThat(store.users(descriptor)).isEqualTo(Byte.MAX_VALUE);
     }

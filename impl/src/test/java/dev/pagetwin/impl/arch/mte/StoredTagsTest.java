@@ -63,7 +63,7 @@ class StoredTagsTest {
             }
         });
         Kernel kernel = new Kernel(SMALL, TUNINGS.get(0), design);
-        design.store(0, new byte[SMALL.tagBytes()]);
+        design.putTags(0, new byte[SMALL.tagBytes()]);
         design.swapInvalidatePage(0);
 
         List<String> leaks = new ArrayList<>();
@@ -76,7 +76,7 @@ class StoredTagsTest {
         MteSpilled withoutScans = new MteSpilled() {
             @Override
             public void swapSlotRead(int slot) {
-                stage(slot);
+                prefetchTags(slot);
             }
         };
 
@@ -88,7 +88,7 @@ class StoredTagsTest {
         Geometry geometry = new Geometry(1, 1, 1, 40, 4);
         Kernel kernel = new Kernel(geometry, TUNINGS.get(0), design);
         for (int slot = 0; slot < geometry.slots(); slot++) {
-            design.store(slot, new byte[geometry.tagBytes()]);
+            design.putTags(slot, new byte[geometry.tagBytes()]);
             design.swapSlotRead(slot);
         }
         List<String> leaks = new ArrayList<>();
@@ -105,7 +105,7 @@ class StoredTagsTest {
             }
         });
         Kernel kernel = new Kernel(SMALL, TUNINGS.get(0), design);
-        design.store(0, new byte[SMALL.tagBytes()]);
+        design.putTags(0, new byte[SMALL.tagBytes()]);
         design.swapInvalidatePage(0);
         List<String> leaks = new ArrayList<>();
         kernel.view().leakedTags(leaks::add);

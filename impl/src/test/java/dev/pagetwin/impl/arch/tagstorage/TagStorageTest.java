@@ -169,7 +169,7 @@ class TagStorageTest {
             assertThat(storage.folioTaggable(Ids.pfn(pfn)))
                     .isEqualTo(pages(head).allMatch(page -> block(page) >= 0));
             if (wants) {
-                storage.claim(Ids.pfn(pfn));
+                storage.beginReservation(Ids.pfn(pfn));
                 claiming = head;
                 assertThat(blocksInOrder(pfn))
                         .containsExactlyElementsOf(
@@ -189,17 +189,17 @@ class TagStorageTest {
 
         private void endClaim() {
             if (claiming >= 0 && pages(claiming).map(this::block).allMatch(this::empty)) {
-                storage.finish(Ids.pfn(claiming));
+                storage.finishReservation(Ids.pfn(claiming));
                 pages(claiming).forEach(reserved::add);
                 claiming = -1;
             } else if (claiming >= 0) {
-                storage.abort(Ids.pfn(claiming));
+                storage.abortReservation(Ids.pfn(claiming));
                 claiming = -1;
             }
         }
 
         void check() {
-            assertThat(storage.anyClaimed()).isEqualTo(claiming >= 0);
+            assertThat(storage.anyBeingReserved()).isEqualTo(claiming >= 0);
             for (int i = 0; i < geometry.frames(); i++) {
                 assertThat(frames.reserved(Ids.pfn(i)))
                         .as("frame %d reserved", i)
@@ -241,19 +241,19 @@ class TagStorageTest {
         allocate(frames, 1);
         allocate(frames, 4);
         original.tryReserve(Ids.pfn(0));
-        original.claim(Ids.pfn(4));
-        original.saveTags(Ids.pfn(1), new byte[] {0x35, 4});
+        original.beginReservation(Ids.pfn(4));
+        original.parkTags(Ids.pfn(1), new byte[] {0x35, 4});
         Snapshot before = save(original, frames);
         TagStorage other = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
-        other.saveTags(Ids.pfn(5), new byte[] {1, 1});
+        other.parkTags(Ids.pfn(5), new byte[] {1, 1});
         Frames otherFrames = new Frames(PLAIN);
         load(other, otherFrames, before);
         assertThat(other.users(Ids.pfn(8))).isEqualTo(1);
-        assertThat(other.anyClaimed()).as("a block is claimed").isTrue();
-        assertThat(other.savedTags(Ids.pfn(1))).containsExactly(0x35, 4);
+        assertThat(other.anyBeingReserved()).as("a block is claimed").isTrue();
+        assertThat(other.parkedTags(Ids.pfn(1))).containsExactly(0x35, 4);
         assertThat(other.isParked(Ids.pfn(5))).as("the page's tags are parked").isFalse();
         assertThat(save(other, otherFrames)).isEqualTo(before);
-        original.saveTags(Ids.pfn(1), new byte[] {0x35, 5});
+        original.parkTags(Ids.pfn(1), new byte[] {0x35, 5});
         assertThat(save(original, frames)).as("parked tags are in it").isNotEqualTo(before);
     }
 
@@ -282,13 +282,13 @@ class TagStorageTest {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
-        storage.saveTags(Ids.pfn(2), new byte[] {0x21, 3});
-        assertThat(storage.tagged(Ids.pfn(2))).as("the page is tagged").isTrue();
+        storage.parkTags(Ids.pfn(2), new byte[] {0x21, 3});
+        assertThat(storage.hasTags(Ids.pfn(2))).as("the page is tagged").isTrue();
         assertThat(frames.tagged(Ids.pfn(2))).as("the page is tagged").isFalse();
-        assertThat(storage.savedTags(Ids.pfn(2))).containsExactly(0x21, 3);
+        assertThat(storage.parkedTags(Ids.pfn(2))).containsExactly(0x21, 3);
         assertThat(frames.tag(Ids.pfn(2), 0)).isZero();
-        storage.claim(Ids.pfn(2));
-        storage.finish(Ids.pfn(2));
+        storage.beginReservation(Ids.pfn(2));
+        storage.finishReservation(Ids.pfn(2));
         assertThat(storage.isParked(Ids.pfn(2)))
                 .as("the page's tags are parked")
                 .isFalse();
@@ -302,7 +302,7 @@ class TagStorageTest {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
-        storage.saveTags(Ids.pfn(2), new byte[] {1, 1});
+        storage.parkTags(Ids.pfn(2), new byte[] {1, 1});
         storage.leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
         storage.free(Ids.pfn(2), 1);
         assertThat(storage.isParked(Ids.pfn(2)))
@@ -313,7 +313,7 @@ class TagStorageTest {
     @Test
     void parkedTagsOfAFreePageAreLeaked() {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
-        storage.saveTags(Ids.pfn(3), new byte[] {1, 1});
+        storage.parkTags(Ids.pfn(3), new byte[] {1, 1});
         List<String> leakedTags = new ArrayList<>();
         storage.leakedTags(leakedTags::add);
         assertThat(leakedTags).containsExactly("the saved tags of page p3, which is free");

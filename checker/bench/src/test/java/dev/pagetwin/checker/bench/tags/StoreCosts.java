@@ -164,7 +164,7 @@ final class StoreCosts {
             int end = Math.min(pages, begin + STAGED_AT_ONCE);
             long before = System.nanoTime();
             for (int i = begin; i < end; i++) {
-                tagStore.stage(page(i));
+                tagStore.prefetch(page(i));
             }
             long between = System.nanoTime();
             for (int i = begin; i < end; i++) {
@@ -173,7 +173,7 @@ final class StoreCosts {
             long after = System.nanoTime();
             stageNanos[round] += between - before;
             restoreNanos[round] += after - between;
-            tagStore.unstage(key -> false);
+            tagStore.endPrefetches(key -> false);
             for (int i = begin; i < end; i++) {
                 if (!Arrays.equals(out[i - begin], tags[page(i)])) {
                     throw new IllegalStateException("page " + page(i) + " was restored with wrong tags");

@@ -71,14 +71,14 @@ final class AdiInC extends Adi {
      * @throws Unsupported if the C code exhausts the sandbox's heap
      */
     @Override
-    protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
+    protected boolean saveTags(int mm, @VpnNo int va, @PfnNo int pfn) {
         // As in try_to_unmap_one, only a negative result means failure.
         return (int) sandbox().callWithFailingAllocations("save", mm, va, pfn) >= 0;
     }
 
     /** @throws Trap if the C code crashes or hangs */
     @Override
-    protected void restore(int mm, @VpnNo int va, @PfnNo int pfn) {
+    protected void restoreTags(int mm, @VpnNo int va, @PfnNo int pfn) {
         sandbox().call("restore", mm, va, pfn);
     }
 

@@ -166,7 +166,7 @@ final class TablesInC extends ContpteUnderTest {
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
         // The C function returns whether any PTE was young.
-        checkingYoung(mm, va, count, () -> inC.clearFlushYoungPtes.call(mm, va, count) != 0);
+        clearYoungAndCheckAnswer(mm, va, count, () -> inC.clearFlushYoungPtes.call(mm, va, count) != 0);
     }
 
     @Override

@@ -67,31 +67,31 @@ final class BlockBugs {
                     .withOrigin("a prototype that preceded " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void take(@PfnNo int block, int addedUsers) {
-                            super.take(block, /* addedUsers= */ 1);
+                        protected void addUsers(@PfnNo int block, int addedUsers) {
+                            super.addUsers(block, /* addedUsers= */ 1);
                         }
 
                         @Override
-                        protected void release(@PfnNo int block, int removedUsers) {
-                            super.release(block, Math.min(users(block), 1));
+                        protected void removeUsers(@PfnNo int block, int removedUsers) {
+                            super.removeUsers(block, Math.min(users(block), 1));
                         }
                     }),
             // Freeing the last tagged page does not release its tag storage block.
             tagStorageBug("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void release(@PfnNo int block, int removedUsers) {
+                        protected void removeUsers(@PfnNo int block, int removedUsers) {
                             // Always leave at least one user.
-                            super.release(block, Math.min(removedUsers, users(block) - 1));
+                            super.removeUsers(block, Math.min(removedUsers, users(block) - 1));
                         }
                     }),
             // A tag storage block does not count its second page.
             tagStorageBug("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void take(@PfnNo int block, int addedUsers) {
+                        protected void addUsers(@PfnNo int block, int addedUsers) {
                             if (users(block) == 0) {
-                                super.take(block, addedUsers);
+                                super.addUsers(block, addedUsers);
                             }
                         }
                     }),
@@ -108,8 +108,8 @@ final class BlockBugs {
             tagStorageBug("tagstorage-split-frees-first", "tiny-storage-split", "TagBlockCountMatchesUsers")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void release(@PfnNo int block, int removedUsers) {
-                            super.release(block, users(block));
+                        protected void removeUsers(@PfnNo int block, int removedUsers) {
+                            super.removeUsers(block, users(block));
                         }
                     }));
 

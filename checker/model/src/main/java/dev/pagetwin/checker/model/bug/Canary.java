@@ -8,11 +8,11 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
  */
 final class Canary extends MteSwapTags {
     @Override
-    protected boolean store(int slot, byte[] tags) {
+    protected boolean putTags(int slot, byte[] tags) {
         // A byte holds two tags, so granule 2 is the low half of byte 1.
         if (tags.length > 1 && (tags[1] & 0x0f) == 13) {
             tags[1] &= (byte) 0xf0;
         }
-        return super.store(slot, tags);
+        return super.putTags(slot, tags);
     }
 }

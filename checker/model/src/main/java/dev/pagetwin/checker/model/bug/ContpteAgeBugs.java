@@ -51,7 +51,7 @@ final class ContpteAgeBugs {
                     .withOrigin("review of " + PatchSubjects.LAZYFREE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected int end(int va, int count) {
+                        protected int endOfRange(int va, int count) {
                             // The end of the batch should be va + count.
                             return va + 1;
                         }
@@ -70,8 +70,8 @@ final class ContpteAgeBugs {
             contpteBug("ptep-get-forgets-young", "contpte+aging", AGREEMENT)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected long gathered(int mm, int va, long word) {
-                            long pte = super.gathered(mm, va, word);
+                        protected long withFlagsOfBlock(int mm, int va, long word) {
+                            long pte = super.withFlagsOfBlock(mm, va, word);
                             return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
                         }
                     }),

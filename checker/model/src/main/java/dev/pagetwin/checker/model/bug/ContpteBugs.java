@@ -116,7 +116,7 @@ final class ContpteBugs {
                     .withOrigin("synthetic, from the review of v2 of " + PatchSubjects.CONTPTE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected long stripped(long pte) {
+                        protected long withoutCopiedCont(long pte) {
                             // This should strip PTE_CONT from a PTE that is about to be written.
                             return pte;
                         }
@@ -132,7 +132,7 @@ final class ContpteBugs {
             contpteBug("partial-unfolds-first-only", "tiny-contpte-blocks", "ContpteBlockIsWhole")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected void unfoldLast(int mm, int va, int count) {}
+                        protected void unfoldLastBlock(int mm, int va, int count) {}
                     }),
             // A range longer than a contpte block is assumed to cover whole blocks.
             contpteBug("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
@@ -164,9 +164,9 @@ final class ContpteBugs {
             contpteBug("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected long stripped(long pte) {
+                        protected long withoutCopiedCont(long pte) {
                             // softwareOnly drops the hardware's dirty state, which means that it sets PTE_RDONLY.
-                            return super.stripped(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
+                            return super.withoutCopiedCont(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
                         }
                     }),
             // Dirtying a contpte block leaves a stale read-only TLB entry.
@@ -174,7 +174,7 @@ final class ContpteBugs {
                     .withOrigin("v1 of " + PatchSubjects.CONTPTE)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected void flushFlags(int mm, int va) {}
+                        protected void flushAfterSettingFlags(int mm, int va) {}
                     }),
             // exit leaves a contpte block half cleared.
             contpteBug("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")

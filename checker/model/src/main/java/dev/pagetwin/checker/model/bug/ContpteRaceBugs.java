@@ -32,9 +32,9 @@ final class ContpteRaceBugs {
             contpteBug("ptep-get-forgets-dirty", "contpte+zap", "NoLostDirtyBit")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected long gathered(int mm, int va, long pte) {
+                        protected long withFlagsOfBlock(int mm, int va, long pte) {
                             // The correct method adds the young and dirty bits of the whole block to the PTE.
-                            long withoutDirtyBit = PteCodec.clean(super.gathered(mm, va, pte));
+                            long withoutDirtyBit = PteCodec.clean(super.withFlagsOfBlock(mm, va, pte));
                             long withYoungBitOnly = PteCodec.withFlagsOf(pte, withoutDirtyBit);
                             return PteCodec.canonical(withYoungBitOnly);
                         }
@@ -45,7 +45,7 @@ final class ContpteRaceBugs {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
                             // Read the young and dirty bits first, and clear the PTEs later, instead of using xchg.
-                            long withStaleBits = gathered(mm, first, pte);
+                            long withStaleBits = withFlagsOfBlock(mm, first, pte);
                             super.clearBlock(mm, first, pte);
                             return withStaleBits;
                         }

@@ -73,7 +73,7 @@ final class ParkedTagsBugs {
                     .withOrigin("review of RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void restoreSavedTags(@PfnNo int pfn) {}
+                        protected void restoreParkedTags(@PfnNo int pfn) {}
                     }),
             // Parked tags are restored before the page is marked as having tag storage.
             tagStorageBug("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
@@ -82,7 +82,7 @@ final class ParkedTagsBugs {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             for (int i = head; i < head + pages; i++) {
-                                restoreSavedTags(Ids.pfn(i));
+                                restoreParkedTags(Ids.pfn(i));
                             }
                             super.setReserved(head, pages);
                         }
@@ -92,23 +92,23 @@ final class ParkedTagsBugs {
                     .withOrigin("derived from RFC v2 and v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void saveTags(@PfnNo int pfn, byte[] packed) {}
+                        public void parkTags(@PfnNo int pfn, byte[] packed) {}
                     }),
             // Parking tags can sleep under the page table lock.
             tagStorageBug("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void saveTags(@PfnNo int pfn, byte[] packed) {
+                        public void parkTags(@PfnNo int pfn, byte[] packed) {
                             mightSleep();
-                            super.saveTags(pfn, packed);
+                            super.parkTags(pfn, packed);
                         }
                     }),
             // Parked tags are not freed with their page.
             tagStorageBug("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void freeSavedTags(@PfnNo int pfn) {}
+                        protected void freeParkedTags(@PfnNo int pfn) {}
                     }));
 
     /** Writes the tags to the page instead of parking them, although the page's tag storage is not reserved. */
@@ -118,7 +118,7 @@ final class ParkedTagsBugs {
         }
 
         @Override
-        public void saveTags(@PfnNo int pfn, byte[] packed) {
+        public void parkTags(@PfnNo int pfn, byte[] packed) {
             frames.tryTagLock(pfn);
             frames.writeTags(pfn, packed);
             frames.setTagged(pfn);

@@ -90,9 +90,9 @@ final class RestoreBugs {
             mteBug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        protected void restore(int slot, int pfn, byte[] tags) {
-                            super.restore(slot, pfn, tags);
-                            erase(slot);
+                        protected void restoreTags(int slot, int pfn, byte[] tags) {
+                            super.restoreTags(slot, pfn, tags);
+                            freeTags(slot);
                         }
                     }),
             // A restore sets PG_mte_tagged before it writes the tags.
@@ -100,7 +100,7 @@ final class RestoreBugs {
                     .withOrigin("the ordering bug described in commit e059853d14ca")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        protected void restore(int slot, int pfn, byte[] tags) {
+                        protected void restoreTags(int slot, int pfn, byte[] tags) {
                             if (env().tryTagLock(pfn)) {
                                 env().setTagged(pfn);
                                 env().writeTags(pfn, tags);
@@ -112,7 +112,7 @@ final class RestoreBugs {
                     .withOrigin("derived from v3 to v7 of " + PatchSubjects.COMPRESSION)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        protected void restore(int slot, int pfn, byte[] tags) {
+                        protected void restoreTags(int slot, int pfn, byte[] tags) {
                             // Take PG_mte_lock, and then give up.
                             env().tryTagLock(pfn);
                         }

@@ -45,7 +45,7 @@ final class SaveBugs {
             // The tag save reports success but stores nothing.
             mteBug("swap", "save-never-stores", "tiny-sync", "NoLostTags").replacingHooks(() -> new MteSwapTags() {
                 @Override
-                protected boolean store(int slot, byte[] tags) {
+                protected boolean putTags(int slot, byte[] tags) {
                     return true;
                 }
             }),
@@ -55,7 +55,7 @@ final class SaveBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
-                            erase(slot - 1);
+                            freeTags(slot - 1);
                             return false;
                         }
                     }),
@@ -67,7 +67,7 @@ final class SaveBugs {
                         protected boolean saveFailed(int pfn, int slot) {
                             int nextSlot = (slot + 1) % env().geometry().slots();
                             // Store tags for a slot that this save does not own.
-                            store(nextSlot, new byte[env().geometry().tagBytes()]);
+                            putTags(nextSlot, new byte[env().geometry().tagBytes()]);
                             return false;
                         }
                     }),
@@ -76,9 +76,9 @@ final class SaveBugs {
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        protected boolean store(int slot, byte[] tags) {
+                        protected boolean putTags(int slot, byte[] tags) {
                             boolean hasOldTags = savedTags(slot) != null;
-                            return hasOldTags || super.store(slot, tags);
+                            return hasOldTags || super.putTags(slot, tags);
                         }
                     }),
             // Replacing a slot's saved tags is treated as an error.
@@ -86,9 +86,9 @@ final class SaveBugs {
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        protected boolean store(int slot, byte[] tags) {
+                        protected boolean putTags(int slot, byte[] tags) {
                             boolean hadTags = savedTags(slot) != null;
-                            return super.store(slot, tags) && !hadTags;
+                            return super.putTags(slot, tags) && !hadTags;
                         }
                     }),
             // Swap-out of a zero-filled page does not save its tags.

@@ -38,7 +38,7 @@ final class SeriesBugs {
                             "adi-repaired",
                             () -> new AdiRepaired() {
                                 @Override
-                                protected boolean save(int mm, int va, int pfn) {
+                                protected boolean saveTags(int mm, int va, int pfn) {
                                     // Succeed whenever the allocation does, but store nothing.
                                     return env().allocTagBuffer();
                                 }

@@ -43,7 +43,7 @@ final class ServiceBugs {
                     .replacingHooks(() -> new BufferedSave() {
                         @Override
                         protected boolean storeAndFree(int slot, byte[] buffer) {
-                            return store(slot, buffer);
+                            return putTags(slot, buffer);
                         }
                     }),
             // A save copies the tags from a buffer that it has freed.
@@ -52,7 +52,7 @@ final class ServiceBugs {
                         @Override
                         protected boolean storeAndFree(int slot, byte[] buffer) {
                             env().freeTagStorage(buffer);
-                            return store(slot, buffer);
+                            return putTags(slot, buffer);
                         }
                     }),
             // Tag storage hooks never release a block.
@@ -99,7 +99,7 @@ final class ServiceBugs {
     /** Saves a page's tags by way of a temporary buffer from the kernel. Subclasses supply the faulty last part. */
     private abstract static class BufferedSave extends MteSwapTags {
         @Override
-        protected boolean save(int pfn, int slot) {
+        protected boolean saveTags(int pfn, int slot) {
             byte[] buffer = env().allocateTagStorage();
             if (buffer == null) {
                 return false;

@@ -52,7 +52,7 @@ final class StorageBugs {
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected boolean releases(@PfnNo int head, int pages) {
+                        protected boolean mustReleaseStorage(@PfnNo int head, int pages) {
                             // The correct method also releases storage that is reserved but holds no tags yet.
                             return frames.tagged(head);
                         }
@@ -266,7 +266,7 @@ final class StorageBugs {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
                             // In each block that the folio uses, are all users pages of this folio?
-                            boolean isLastUser = visit(
+                            boolean isLastUser = allBlocksPass(
                                     frames.head(pfn),
                                     frames.pages(pfn),
                                     (block, usersInFolio) -> users(block) == usersInFolio);

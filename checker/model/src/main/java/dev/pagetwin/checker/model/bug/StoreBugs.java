@@ -40,9 +40,9 @@ final class StoreBugs {
                     .withOrigin("synthetic, from the review of " + PatchSubjects.MTE_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        protected boolean store(int slot, byte[] tags) {
+                        protected boolean putTags(int slot, byte[] tags) {
                             byte[] storedTags = isOneRun(tags) ? new byte[tags.length] : tags;
-                            return super.store(slot, storedTags);
+                            return super.putTags(slot, storedTags);
                         }
                     }),
             // Tags that were moved out to a file are not read back with their page.
@@ -51,7 +51,7 @@ final class StoreBugs {
                     .replacingHooks(() -> new MteSpilled(/* pages= */ 0) {
                         // With pages = 0, all saved tags go to the file. A prefetch should read them back.
                         @Override
-                        protected void stage(int slot) {}
+                        protected void prefetchTags(int slot) {}
                     }),
             // The slab frees a slot's tag buffer, but its index still maps the slot to that buffer.
             mteBug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
@@ -78,7 +78,7 @@ final class StoreBugs {
         }
 
         @Override
-        protected int kept(int runsFound) {
+        protected int runsToEncode(int runsFound) {
             return runsFound == 4 ? 3 : runsFound;
         }
     }

@@ -95,7 +95,7 @@ class ContpteReachTest {
         return ContpteDesign.MERGED.with(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
             @Override
             protected void convert(int mm, int va, long pte, boolean cont) {
-                conversions.add((cont ? "fold " : "unfold ") + first(va));
+                conversions.add((cont ? "fold " : "unfold ") + blockStart(va));
                 super.convert(mm, va, pte, cont);
             }
         });

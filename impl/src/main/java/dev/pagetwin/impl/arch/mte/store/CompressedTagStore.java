@@ -73,7 +73,7 @@ public final class CompressedTagStore implements SavedTagStore {
     /** Returns the index value that holds the encoding of the tags that were just measured. */
     private long storeInline() {
         inlined++;
-        return (codec.inline() << KIND_BITS) | INLINE;
+        return (codec.encodeAsLong() << KIND_BITS) | INLINE;
     }
 
     /**
@@ -125,8 +125,8 @@ public final class CompressedTagStore implements SavedTagStore {
     }
 
     @Override
-    public int absent(long key) {
-        return index.absent(key);
+    public int countAbsentFrom(long key) {
+        return index.countAbsentFrom(key);
     }
 
     @Override

@@ -6,7 +6,7 @@ import java.util.function.LongPredicate;
  * A store for saved tags. A record is the packed tags of one swapped-out page. Keys are non-negative, and adjacent
  * slots have adjacent keys.
  *
- * <p>{@link #put}, {@link #read} and {@link #stage} may sleep, so they may allocate and do I/O. {@link #get} runs under
+ * <p>{@link #put}, {@link #getEvenFromFile} and {@link #prefetch} may sleep, so they may allocate and do I/O. {@link #get} runs under
  * the page table lock and {@link #remove} under the swap device lock. Neither may sleep or do I/O, and {@code get} must
  * not allocate.
  */
@@ -18,23 +18,23 @@ public interface SavedTagStore {
     boolean get(long key, byte[] packedOut);
 
     /** Reads the saved tags, with I/O if needed; returns false if there are none. */
-    default boolean read(long key, byte[] packedOut) {
+    default boolean getEvenFromFile(long key, byte[] packedOut) {
         return get(key, packedOut);
     }
 
     /** The number of consecutive keys from {@code key} without saved tags, or 0 if unknown. */
-    default int absent(long key) {
+    default int countAbsentFrom(long key) {
         return 0;
     }
 
     /**
-     * Prefetches saved tags before swap-in. {@link #get} must find them until {@link #unstage}, or until they are
+     * Prefetches saved tags before swap-in. {@link #get} must find them until {@link #endPrefetches}, or until they are
      * replaced.
      */
-    default void stage(long key) {}
+    default void prefetch(long key) {}
 
     /** Releases prefetched tags, except for {@code needed} keys. Returns the number that remain. */
-    default int unstage(LongPredicate needed) {
+    default int endPrefetches(LongPredicate needed) {
         return 0;
     }
 

@@ -35,8 +35,8 @@ public class SlabTagStore implements SavedTagStore {
 
     /** The number of consecutive keys, from {@code key} on, that are known to have no tags. */
     @Override
-    public int absent(long key) {
-        return index.absent(key);
+    public int countAbsentFrom(long key) {
+        return index.countAbsentFrom(key);
     }
 
     @Override

@@ -78,7 +78,7 @@ final class SlotIndex {
     }
 
     /** Counts the consecutive absent keys, starting at {@code key} and stopping at the end of its node. */
-    int absent(long key) {
+    int countAbsentFrom(long key) {
         int number = nodeNumber(key);
         Table table = tables[device(key)];
         if (table == null || number >= table.present.length) {

@@ -12,7 +12,7 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * limit is reached, the oldest records <em>spill</em> to a file.
  *
  * <p>The kernel restores tags with {@link #get} at a point where it cannot do I/O. So it must first <em>prefetch</em>
- * the record with {@link #stage}. The record then stays in memory until {@link #unstage}. If it is also in the file, it
+ * the record with {@link #prefetch}. The record then stays in memory until {@link #endPrefetches}. If it is also in the file, it
  * does not count towards the limit.
  *
  * <p>For example, with a limit of 2 records:
@@ -176,7 +176,7 @@ public final class SpillingTagStore implements SavedTagStore {
      * @throws UncheckedIOException if the tags are in the spill file, and it cannot be read
      */
     @Override
-    public boolean read(long key, byte[] packedOut) {
+    public boolean getEvenFromFile(long key, byte[] packedOut) {
         long location = locations.get(key);
         if (!RecordLocation.isFileOnly(location)) {
             return memory.get(key, packedOut);
@@ -199,7 +199,7 @@ public final class SpillingTagStore implements SavedTagStore {
      * @throws UncheckedIOException if the tags are in the spill file, and it cannot be read
      */
     @Override
-    public void stage(long key) {
+    public void prefetch(long key) {
         long location = locations.get(key);
         if (RecordLocation.isFileOnly(location)) {
             readFile(RecordLocation.position(location), transferBuffer);
@@ -213,7 +213,7 @@ public final class SpillingTagStore implements SavedTagStore {
 
     /** Ends the prefetch of each key that is no longer {@code needed}. Returns how many keys remain prefetched. */
     @Override
-    public int unstage(LongPredicate needed) {
+    public int endPrefetches(LongPredicate needed) {
         for (long key : prefetched.toArray()) {
             if (!needed.test(key)) {
                 endPrefetch(key);

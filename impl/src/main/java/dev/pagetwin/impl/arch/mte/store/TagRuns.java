@@ -32,7 +32,7 @@ import java.util.Arrays;
  *   <li>The end mark is a 1 bit, followed only by zeroes. The decoder can thus find the end without knowing the size.
  * </ul>
  *
- * <p>To encode, call {@link #measure}, and then {@link #write} or {@link #inline}. Bits fill each byte from its low
+ * <p>To encode, call {@link #measure}, and then {@link #write} or {@link #encodeAsLong}. Bits fill each byte from its low
  * end. Not thread-safe. Allocates nothing after construction.
  */
 public class TagRuns {
@@ -75,9 +75,9 @@ public class TagRuns {
 
     // ---- encode
 
-    /** Analyses a page's tags and returns the encoded size in bits. Call before {@link #write} or {@link #inline}. */
+    /** Analyses a page's tags and returns the encoded size in bits. Call before {@link #write} or {@link #encodeAsLong}. */
     public int measure(byte[] packed) {
-        runs = kept(PackedRuns.find(packed, granules, tags, lengths));
+        runs = runsToEncode(PackedRuns.find(packed, granules, tags, lengths));
         zeroRunChooser.clear();
         otherRunChooser.clear();
         // The first run's tag is stored in full. Each round adds the length of run i, and the tag of the next run.
@@ -101,7 +101,7 @@ public class TagRuns {
      * How many of the runs that were found are encoded: all of them. A test overrides this method to lose runs, as a
      * deliberate bug that the checker must find.
      */
-    protected int kept(int found) {
+    protected int runsToEncode(int found) {
         return found;
     }
 
@@ -128,7 +128,7 @@ public class TagRuns {
     }
 
     /** Encodes the tags last passed to {@link #measure} as a long. They must fit in 64 bits. */
-    public long inline() {
+    public long encodeAsLong() {
         Arrays.fill(inlineBytes, (byte) 0);
         write(inlineBytes, 0);
         return (long) LITTLE_ENDIAN_LONG.get(inlineBytes, 0);
@@ -136,7 +136,7 @@ public class TagRuns {
 
     // ---- decode
 
-    /** Decodes the result of {@link #inline}. */
+    /** Decodes the result of {@link #encodeAsLong}. */
     public void decode(long code, byte[] packedOut) {
         LITTLE_ENDIAN_LONG.set(inlineBytes, 0, code);
         decode(inlineBytes, 0, Long.BYTES, packedOut);

@@ -74,16 +74,16 @@ class SavedTagStoreTest {
                         expected.remove(key);
                     }
                     case 3 -> {
-                        tagStore.stage(key);
+                        tagStore.prefetch(key);
                         byte[] want = expected.get(key);
                         assertThat(tagStore.get(key, out)).isEqualTo(want != null);
                         assertThat(want == null || Arrays.equals(want, out)).isTrue();
                     }
-                    default -> tagStore.unstage(other -> other % 2 == key % 2);
+                    default -> tagStore.endPrefetches(other -> other % 2 == key % 2);
                 }
                 if (step % 5000 == 4999) {
                     expected.forEach((k, want) -> {
-                        assertThat(tagStore.read(k, out))
+                        assertThat(tagStore.getEvenFromFile(k, out))
                                 .as("the store has the tags")
                                 .isTrue();
                         assertThat(out).isEqualTo(want);
@@ -94,7 +94,7 @@ class SavedTagStoreTest {
             tagStore.clear();
             assertThat(tagStore.size()).isZero();
             assertThat(tagStore.allocated()).isZero();
-            assertThat(tagStore.read(0, out)).as("the store has the tags").isFalse();
+            assertThat(tagStore.getEvenFromFile(0, out)).as("the store has the tags").isFalse();
         }
     }
 
@@ -109,7 +109,7 @@ class SavedTagStoreTest {
             tagStore.put(page, tags(random, 128));
         }
         for (int page = 0; page < pages; page++) {
-            tagStore.stage(page);
+            tagStore.prefetch(page);
         }
         byte[] out = new byte[128];
         // The JVM itself allocates in this thread now and then, as when it hands a method to the compiler.

@@ -43,7 +43,7 @@ class SlotIndexTest {
                 expected.remove(key);
             } else {
                 assertThat(index.get(key)).isEqualTo(old);
-                int absent = index.absent(key);
+                int absent = index.countAbsentFrom(key);
                 assertThat(absent > 0).isEqualTo(old == 0);
                 for (long other = key; other < key + absent; other++) {
                     assertThat(expected).doesNotContainKey(other);

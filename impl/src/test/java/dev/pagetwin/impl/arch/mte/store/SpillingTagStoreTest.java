@@ -96,15 +96,15 @@ class SpillingTagStoreTest {
         save(tagStore, 1, 2);
         assertThat(tagStore.get(1, out)).as("the store has the tags").isFalse();
         assertThat(file.reads).isZero();
-        tagStore.stage(1);
+        tagStore.prefetch(1);
         assertThat(file.reads).isEqualTo(1);
         assertThat(inMemory(tagStore)).containsExactly(1);
         assertThat(file.reads).isEqualTo(1);
-        assertThat(tagStore.unstage(key -> key == 1)).isEqualTo(1);
+        assertThat(tagStore.endPrefetches(key -> key == 1)).isEqualTo(1);
         assertThat(inMemory(tagStore)).containsExactly(1);
-        assertThat(tagStore.unstage(key -> false)).isZero();
+        assertThat(tagStore.endPrefetches(key -> false)).isZero();
         assertThat(inMemory(tagStore)).isEmpty();
-        assertThat(tagStore.read(1, out)).as("the store has the tags").isTrue();
+        assertThat(tagStore.getEvenFromFile(1, out)).as("the store has the tags").isTrue();
         assertThat(out).isEqualTo(tags(1));
     }
 
@@ -112,8 +112,8 @@ class SpillingTagStoreTest {
     void stagingEvictsNothing() {
         SpillingTagStore tagStore = limited(2);
         save(tagStore, 1, 2, 3, 4);
-        tagStore.stage(1);
-        tagStore.stage(2);
+        tagStore.prefetch(1);
+        tagStore.prefetch(2);
         assertThat(inMemory(tagStore)).containsExactly(1, 2, 3, 4);
         save(tagStore, 5);
         assertThat(inMemory(tagStore)).containsExactly(1, 2, 4, 5);
@@ -123,11 +123,11 @@ class SpillingTagStoreTest {
     void stagedTagsStayInMemoryWhenOthersAreSaved() {
         SpillingTagStore tagStore = limited(1);
         save(tagStore, 1);
-        tagStore.stage(1);
+        tagStore.prefetch(1);
         save(tagStore, 2, 3);
         assertThat(inMemory(tagStore)).containsExactly(1, 3);
         assertThat(file.records).isEqualTo(2);
-        assertThat(tagStore.unstage(key -> false)).isZero();
+        assertThat(tagStore.endPrefetches(key -> false)).isZero();
         assertThat(inMemory(tagStore)).containsExactly(3);
     }
 
@@ -136,11 +136,11 @@ class SpillingTagStoreTest {
         for (int limit = 0; limit < 2; limit++) {
             SpillingTagStore tagStore = limited(limit);
             save(tagStore, 1, 2);
-            tagStore.stage(1);
+            tagStore.prefetch(1);
             assertThat(tagStore.put(1, tags(77))).as("the save succeeds").isTrue();
-            assertThat(tagStore.read(1, out)).as("the store has the tags").isTrue();
+            assertThat(tagStore.getEvenFromFile(1, out)).as("the store has the tags").isTrue();
             assertThat(out).isEqualTo(tags(77));
-            assertThat(tagStore.unstage(key -> true)).isZero();
+            assertThat(tagStore.endPrefetches(key -> true)).isZero();
         }
     }
 
@@ -155,13 +155,13 @@ class SpillingTagStoreTest {
             assertThat(tagStore.put(1, tags(9))).as("over an old one").isFalse();
             assertThat(tagStore.size()).isEqualTo(3);
             for (int key = 1; key <= 3; key++) {
-                assertThat(tagStore.read(key, out)).as("the store has the tags").isTrue();
+                assertThat(tagStore.getEvenFromFile(key, out)).as("the store has the tags").isTrue();
                 assertThat(out).isEqualTo(tags(key));
             }
-            assertThat(tagStore.read(4, out)).as("the store has the tags").isFalse();
+            assertThat(tagStore.getEvenFromFile(4, out)).as("the store has the tags").isFalse();
             file.full = false;
             save(tagStore, 4);
-            assertThat(tagStore.read(4, out)).as("the store has the tags").isTrue();
+            assertThat(tagStore.getEvenFromFile(4, out)).as("the store has the tags").isTrue();
         }
     }
 

@@ -57,7 +57,7 @@ class TagRunsTest {
             runs.decode(code, 3, size + 9, decoded);
             assertRoundTrip();
             if (bits <= Long.SIZE) {
-                long inline = runs.inline();
+                long inline = runs.encodeAsLong();
                 dirty();
                 runs.decode(inline, decoded);
                 assertRoundTrip();
