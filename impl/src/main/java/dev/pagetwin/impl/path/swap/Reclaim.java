@@ -241,7 +241,8 @@ public class Reclaim extends KernelPath {
         }
         // The step saves tags if the architecture saves them at unmap, the page has tags, the hook has something to
         // save for this PTE, and swap_duplicate does not fail first.
-        boolean savesTags = k.arch.savesAtUnmap() && k.storage.hasTags(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
+        boolean savesTags =
+                k.arch.savesAtUnmap() && k.storage.hasTags(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
         // The step allocates memory only to save tags. If it saves none, there is no allocation that could fail.
         return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }

@@ -12,8 +12,8 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * limit is reached, the oldest records <em>spill</em> to a file.
  *
  * <p>The kernel restores tags with {@link #get} at a point where it cannot do I/O. So it must first <em>prefetch</em>
- * the record with {@link #prefetch}. The record then stays in memory until {@link #endPrefetches}. If it is also in the file, it
- * does not count towards the limit.
+ * the record with {@link #prefetch}. The record then stays in memory until {@link #endPrefetches}. If it is also in the
+ * file, it does not count towards the limit.
  *
  * <p>For example, with a limit of 2 records:
  *

@@ -32,8 +32,8 @@ import java.util.Arrays;
  *   <li>The end mark is a 1 bit, followed only by zeroes. The decoder can thus find the end without knowing the size.
  * </ul>
  *
- * <p>To encode, call {@link #measure}, and then {@link #write} or {@link #encodeAsLong}. Bits fill each byte from its low
- * end. Not thread-safe. Allocates nothing after construction.
+ * <p>To encode, call {@link #measure}, and then {@link #write} or {@link #encodeAsLong}. Bits fill each byte from its
+ * low end. Not thread-safe. Allocates nothing after construction.
  */
 public class TagRuns {
     private static final int TAG_BITS = 4;
@@ -75,7 +75,9 @@ public class TagRuns {
 
     // ---- encode
 
-    /** Analyses a page's tags and returns the encoded size in bits. Call before {@link #write} or {@link #encodeAsLong}. */
+    /**
+     * Analyses a page's tags and returns the encoded size in bits. Call before {@link #write} or {@link #encodeAsLong}.
+     */
     public int measure(byte[] packed) {
         runs = runsToEncode(PackedRuns.find(packed, granules, tags, lengths));
         zeroRunChooser.clear();
