@@ -14,12 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
- * Lists what one jqwik property must have tested in order to pass. An unmet requirement is called a <em>gap</em>, and
- * fails the property. A property can be required to cover:
+ * Lists what one jqwik property must have tested in order to pass. An unmet requirement fails the property, even if no
+ * bug was found. A property can be required to cover:
  *
  * <ul>
  *   <li>presets, which are named sizes of the modelled machine;
@@ -35,11 +34,8 @@ final class CoverageRequirements {
     private final Set<String> requiredPresets = new LinkedHashSet<>();
     private final Set<String> requiredOperations = new LinkedHashSet<>();
 
-    /**
-     * The actions that the user has added to the chains, each with the number of times that it had already run when
-     * this property began.
-     */
-    private final Map<CountedUserAction, Long> userActions = new LinkedHashMap<>();
+    /** The actions that the user has added to the chains, with how often each had run before this property began. */
+    private final Map<CountedUserAction, Long> earlierRunsByAction = new LinkedHashMap<>();
 
     /**
      * For each parameter of the property's method that is a chain: whether the method has ever called {@code run()} on
@@ -47,8 +43,8 @@ final class CoverageRequirements {
      */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
-    /** Whether the property searches all presets. See {@link #requireKnownBugsReproduced}. */
-    private boolean isFullSearch;
+    /** See {@link #requireKnownBugsReproduced}. */
+    private boolean mustReproduceKnownBugs;
 
     /** The designs that must run, by name. */
     private final Map<String, LoadedCopies> designs = new LinkedHashMap<>();
@@ -60,6 +56,10 @@ final class CoverageRequirements {
     static final class LoadedCopies {
         private final Set<Design> copies = new LinkedHashSet<>();
 
+        void add(Design copy) {
+            copies.add(copy);
+        }
+
         Design first() {
             return copies.iterator().next();
         }
@@ -67,9 +67,8 @@ final class CoverageRequirements {
         /** Adds the executed lines of all later copies to the line coverage of the first copy. */
         void mergeLineCoverageInto(UserDesign firstCopy) {
             for (Design copy : copies.stream().skip(1).toList()) {
-                firstCopy
-                        .lineCoverage()
-                        .merge(((UserDesign) copy).lineCoverage().hits());
+                UserDesign laterCopy = (UserDesign) copy;
+                firstCopy.lineCoverage().merge(laterCopy.lineCoverage().hits());
             }
         }
     }
@@ -79,9 +78,7 @@ final class CoverageRequirements {
      * must return true in at least one state. A PASS also reports the line coverage of each required design.
      */
     void requireDesign(Design design) {
-        designs.computeIfAbsent(nameOf(design), key -> new LoadedCopies())
-                .copies
-                .add(design);
+        designs.computeIfAbsent(nameOf(design), key -> new LoadedCopies()).add(design);
     }
 
     /** Requires a run in each preset, and that each kind of operation takes effect at least once. */
@@ -92,7 +89,7 @@ final class CoverageRequirements {
 
     /** Requires that an action that the user has added runs at least once. */
     void requireAction(CountedUserAction action) {
-        userActions.putIfAbsent(action, action.runs());
+        earlierRunsByAction.putIfAbsent(action, action.runs());
     }
 
     /**
@@ -101,7 +98,7 @@ final class CoverageRequirements {
      * reproduce such a leak, so only such a property calls this method.
      */
     void requireKnownBugsReproduced() {
-        isFullSearch = true;
+        mustReproduceKnownBugs = true;
     }
 
     /** Records which chains among the parameters have run. Called after each try (call) of the property's method. */
@@ -122,33 +119,28 @@ final class CoverageRequirements {
     /**
      * Returns a message for each unmet requirement.
      *
-     * @param unit the word for a run in messages: "chain" for jqwik's chains, or "run" for pagetwin's own random search
-     * @param effective the operations that have taken effect at least once
-     * @param stepsByDesign the counts of the steps that ran on each design, by the design's name
+     * @param wordForRun "chain" for jqwik's chains, or "run" for pagetwin's own random search
+     * @param effectiveOperations the operations that have taken effect at least once
+     * @param stepsByDesign what the steps on each design have covered, by the design's name
      */
     List<String> findGaps(
-            String unit, List<String> presetOfEachRun, Set<String> effective, Map<String, Coverage> stepsByDesign) {
-        List<String> gaps = new ArrayList<>();
-        addGap(gaps, "presets in which no " + unit + " ran: ", requiredPresets, presetOfEachRun);
-        addGap(gaps, "operations that never took effect: ", requiredOperations, effective);
-        addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), stepsByDesign.keySet());
-        gaps.addAll(unrunActions());
-        chainParameterHasRun.forEach((number, hasRun) -> {
-            if (!hasRun) {
-                gaps.add("the chain in parameter " + number + " never ran; call run() on it");
-            }
-        });
+            String wordForRun,
+            List<String> presetOfEachRun,
+            Set<String> effectiveOperations,
+            Map<String, Coverage> stepsByDesign) {
+        List<String> messages = new ArrayList<>();
+        addMessage(messages, "presets in which no " + wordForRun + " ran: ", missing(requiredPresets, presetOfEachRun));
+        addMessage(messages, "operations that never took effect: ", missing(requiredOperations, effectiveOperations));
+        List<String> unusedDesigns = missing(designs.keySet(), stepsByDesign.keySet());
+        addMessage(messages, "designs on which no " + wordForRun + " ran: ", unusedDesigns);
+        messages.addAll(describeActionsThatNeverRan());
+        messages.addAll(describeChainsThatNeverRan());
         designs.forEach((name, copies) -> {
             Coverage steps = stepsByDesign.getOrDefault(name, new Coverage());
-            List<String> neverMet = steps.conditionsNeverMet();
-            // None of these conditions was reached, so the message lists them all.
-            addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, /* reached= */ List.of());
-            // Add the important parts of the design that no run has tested. After a full search, also add the known
-            // bugs that no run has reproduced.
-            Design design = copies.first();
-            gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts());
+            addMessage(messages, "no " + wordForRun + " met @Sometimes ", steps.conditionsNeverMet());
+            messages.addAll(describeUntestedParts(copies.first()));
         });
-        return gaps;
+        return messages;
     }
 
     /** Lines of advice that tell the user how to get the untested parts of the designs tested. */
@@ -162,25 +154,43 @@ final class CoverageRequirements {
      * Returns a message for each of the user's actions that never ran. A {@code @Provide} method may create its actions
      * anew each time that jqwik calls it, so actions with the same name count together.
      */
-    private List<String> unrunActions() {
+    private List<String> describeActionsThatNeverRan() {
         Map<String, Long> runsByName = new LinkedHashMap<>();
-        userActions.forEach(
+        earlierRunsByAction.forEach(
                 (action, earlierRuns) -> runsByName.merge(action.name(), action.runs() - earlierRuns, Long::sum));
-        List<String> gaps = new ArrayList<>();
+        List<String> messages = new ArrayList<>();
         runsByName.forEach((name, runs) -> {
             if (runs == 0) {
-                gaps.add(name + " never ran; check its precondition, or raise its weight");
+                messages.add(name + " never ran; check its precondition, or raise its weight");
             }
         });
-        return gaps;
+        return messages;
     }
 
-    /** If some required names were not reached, adds a message that lists them. */
-    private static void addGap(
-            List<String> gaps, String problem, Collection<String> required, Collection<String> reached) {
-        String names = required.stream().filter(name -> !reached.contains(name)).collect(Collectors.joining(", "));
-        if (!names.isEmpty()) {
-            gaps.add(problem + names);
+    private List<String> describeChainsThatNeverRan() {
+        List<String> messages = new ArrayList<>();
+        chainParameterHasRun.forEach((position, hasRun) -> {
+            if (!hasRun) {
+                messages.add("the chain in parameter " + position + " never ran; call run() on it");
+            }
+        });
+        return messages;
+    }
+
+    /** The important parts of the design that no run has tested and, if required, its unreproduced known bugs. */
+    private List<String> describeUntestedParts(Design design) {
+        return mustReproduceKnownBugs ? DesignCoverage.untestedByFullSearch(design) : design.untestedParts();
+    }
+
+    private static List<String> missing(Collection<String> required, Collection<String> reached) {
+        return required.stream().filter(name -> !reached.contains(name)).toList();
+    }
+
+    /** Adds a message that states the problem and lists the names, unless there are no names. */
+    private static void addMessage(List<String> messages, String problem, List<String> names) {
+        String joinedNames = String.join(", ", names);
+        if (!joinedNames.isEmpty()) {
+            messages.add(problem + joinedNames);
         }
     }
 

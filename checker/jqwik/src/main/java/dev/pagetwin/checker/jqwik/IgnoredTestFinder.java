@@ -56,6 +56,7 @@ final class IgnoredTestFinder {
                 finder.checkProperty(method);
             } else {
                 finder.checkOtherMethod(method);
+                finder.checkConditionIsInDesign(method);
             }
         }
         finder.checkClass();
@@ -91,8 +92,13 @@ final class IgnoredTestFinder {
                             "jqwik ignores Jupiter's " + annotation
                                     + "; use an annotation of net.jqwik.api.lifecycle, such as @BeforeProperty"));
         }
-        // @Always and @Sometimes are pagetwin's annotations for conditions to check. pagetwin looks for them only in a
-        // design (the implementation under test), which is a class that implements DesignHooks.
+    }
+
+    /**
+     * {@code @Always} and {@code @Sometimes} mark conditions for pagetwin to check. pagetwin looks for them only in a
+     * design (the implementation under test), which is a class that implements {@link DesignHooks}.
+     */
+    private void checkConditionIsInDesign(Method method) {
         boolean isCondition = method.isAnnotationPresent(Always.class) || method.isAnnotationPresent(Sometimes.class);
         if (isCondition && !DesignHooks.class.isAssignableFrom(test)) {
             report(method, "@Always and @Sometimes count only in a design; move the method there");

@@ -38,16 +38,14 @@ import org.opentest4j.TestAbortedException;
  * Runs one of pagetwin's checks inside a JUnit test, and translates the check's verdict for JUnit. An example of a
  * check is the replay of a directory of counterexamples. A check gives the same verdict here as on the command line.
  *
- * <p>A check consists of several parts, for example a part for each file. pagetwin calls these parts <em>tests</em>,
- * and each has a {@link TestResult}. In this file, a plain "test" is such a part, and the enclosing test is always
- * called "the JUnit test". The check's verdict is translated as follows:
+ * <p>A check has a {@link TestResult} for each of its parts, for example for each replayed file. All parts together are
+ * a single JUnit test, which ends as follows:
  *
  * <ul>
- *   <li>A PASS is printed, and the JUnit test passes.
- *   <li>A FAIL is thrown as an {@link AssertionError}.
- *   <li>An INCONCLUSIVE means that something important was not tested. It is thrown as an {@link AssertionError} too,
- *       unless all inconclusive tests are <em>beyond the model</em>: they need something that pagetwin does not model.
- *   <li>In the remaining cases the JUnit test is aborted, which JUnit reports as skipped.
+ *   <li>If a part has failed, the JUnit test fails.
+ *   <li>The JUnit test also fails if a part is inconclusive, which means that something important was not tested. This
+ *       does not hold for a part that is <em>beyond the model</em>: it needs something that pagetwin does not model.
+ *   <li>Otherwise the JUnit test passes if the check's verdict is PASS, and is skipped if it is not.
  * </ul>
  *
  * <p>As the check's {@link FailureWriter}, this class also writes the counterexample of each failure, which is a file
@@ -62,10 +60,10 @@ public final class JunitCheck implements FailureWriter {
     private final Path reports;
 
     /** The messages about bad input, such as an unreadable file, that the check has reported. */
-    private final List<String> errors = new ArrayList<>();
+    private final List<String> inputErrors = new ArrayList<>();
 
-    /** The names of the failed tests for which a counterexample was written. */
-    private final Set<String> testsWithFiles = new HashSet<>();
+    /** The names of the failed parts for which a counterexample was written. */
+    private final Set<String> failuresWithCounterexample = new HashSet<>();
 
     /**
      * @param name the name of the JUnit test's method, which is printed with the verdict
@@ -110,7 +108,7 @@ public final class JunitCheck implements FailureWriter {
      * Runs a check and shows its progress. Prints a PASS, and throws an exception for any other verdict.
      *
      * @throws BadInput if a file could not be read
-     * @throws TestAbortedException if every test was skipped, or every inconclusive test needs something that is not
+     * @throws TestAbortedException if every part was skipped, or every inconclusive part needs something that is not
      *     modelled
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
@@ -119,11 +117,9 @@ public final class JunitCheck implements FailureWriter {
         Heartbeat heartbeat = Heartbeat.ofTest(name);
         RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
-            // A check may end early, at a bug in pagetwin's own implementation. runAndReport then returns that bug as
-            // the result.
-            FailureWriter writer = this;
-            RunResult result = EarlyFailures.runAndReport(() -> check.apply(context), writer, context);
-            conclude(result);
+            // A check may end early, at a bug in pagetwin's own implementation. That bug is then the result.
+            RunResult result = EarlyFailures.runAndReport(() -> check.apply(context), /* writer= */ this, context);
+            reportToJunit(result);
             return result;
         } finally {
             // End the test's line of progress on the console, if no verdict has ended it.
@@ -152,88 +148,67 @@ public final class JunitCheck implements FailureWriter {
                 progress,
                 stop,
                 Baseline.NONE,
-                errors::add);
+                inputErrors::add);
     }
 
-    /**
-     * Writes a counterexample's file and HTML report. Returns a failed test whose name is the counterexample's id.
-     */
+    /** Writes a counterexample's file and HTML report. Returns a failed result that is named by the file's id. */
     @Override
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
         List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
         lines.addAll(notes);
-        testsWithFiles.add(cex.id());
+        failuresWithCounterexample.add(cex.id());
         // The files are already written, so only a plain result is needed. The lines above name the files.
         return FailureResults.resultWithoutFile(cex).withDetail(String.join("\n", lines));
     }
 
     /** Prints or throws the verdict, as the class comment describes. */
-    private void conclude(RunResult result) {
-        if (!errors.isEmpty()) {
-            throw new BadInput(errors);
+    private void reportToJunit(RunResult result) {
+        if (!inputErrors.isEmpty()) {
+            throw new BadInput(inputErrors);
         }
         boolean isInconclusiveWithinModel =
-                result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel());
+                result.tests().stream().anyMatch(part -> part.isInconclusive() && !part.isBeyondModel());
         if (result.hasFailed() || isInconclusiveWithinModel) {
             throw errorOf(result);
         }
         if (result.verdict() == Verdict.PASS) {
-            List<String> skipped = result.tests().stream()
-                    .filter(TestResult::isSkipped)
-                    .map(JunitCheck::headline)
-                    .toList();
-            String skippedNote = skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped);
-            ConsoleStatusLine.finish(name, "PASS: " + result.conclusion() + skippedNote);
-            // Print the details of passed tests too. For a litmus test (a short program of system calls), the details
-            // are the table of its possible outcomes, which the user wants to see.
-            details(result, test -> !test.isSkipped()).forEach(System.out::println);
-            return;
+            printPass(result);
+        } else {
+            skipJunitTest(result);
         }
-        // Every test was skipped, or the inconclusive tests are beyond the model. Skip the JUnit test.
-        String report = result.lastLine()
-                + details(result, test -> true).stream()
+    }
+
+    private void printPass(RunResult result) {
+        List<String> skipped = result.tests().stream()
+                .filter(TestResult::isSkipped)
+                .map(JunitCheck::headline)
+                .toList();
+        String skippedNote = skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped);
+        ConsoleStatusLine.finish(name, "PASS: " + result.conclusion() + skippedNote);
+        // A passed part can have details that the user wants to see, such as a table of possible outcomes.
+        describeParts(result, part -> !part.isSkipped()).forEach(System.out::println);
+    }
+
+    private void skipJunitTest(RunResult result) {
+        String reason = result.lastLine()
+                + describeParts(result, part -> true).stream()
                         .map(line -> System.lineSeparator() + line)
                         .collect(Collectors.joining());
         // Maven does not print the reason for a skip, so print it here.
-        ConsoleStatusLine.finish(name, "skipped: " + report);
-        throw new TestAbortedException(report);
+        ConsoleStatusLine.finish(name, "skipped: " + reason);
+        throw new TestAbortedException(reason);
     }
 
     /**
-     * Builds the error of a check that has not passed. The error's message shows one failure in full, and only a
-     * headline for each other failed or inconclusive test. The details of those other tests go into the error's cause.
-     * Build tools print a message several times, but a cause only once.
+     * Builds the error of a check that has not passed. Build tools print an error's message several times, but its
+     * cause only once. So the message shows only one failure in full, and the rest goes into the cause.
      */
     private AssertionError errorOf(RunResult result) {
-        List<String> message = new ArrayList<>();
-        List<String> details = new ArrayList<>();
-        // The message begins with the main failure. All other tests that have something to say go into the details.
         TestResult mainFailure = findMainFailure(result);
-        for (TestResult test : result.tests()) {
-            if (Objects.equals(test, mainFailure)) {
-                message.add(test.text());
-                test.detail().lines().forEach(message::add);
-                message.add("in " + test.name());
-            } else if (isWorthPrinting(test)) {
-                details.add(headline(test));
-                test.detail().lines().forEach(details::add);
-            }
-        }
-        // The verdict's sentence follows, and then a headline for each other test that has not passed.
-        message.add(result.lastLine());
-        for (TestResult test : result.tests()) {
-            boolean isOtherFailure = test.isNewFailure() && !Objects.equals(test, mainFailure);
-            if (test.isInconclusive() || isOtherFailure) {
-                message.add(headline(test));
-                // One special test lists the parts of the implementation that were not tested. If nothing has failed,
-                // the user needs to see that list in the message.
-                if (mainFailure == null && test.name().equals(DesignCoverage.RESULT_NAME)) {
-                    test.detail().lines().forEach(message::add);
-                }
-            }
-        }
-        details.addAll(result.summary());
-        return DetailedFailure.error(message, details);
+        List<String> message = errorMessage(result, mainFailure);
+        List<String> cause = describeParts(result, part -> !Objects.equals(part, mainFailure));
+        cause.addAll(result.summary());
+        return DetailedFailure.error(message, cause);
     }
 
     /**
@@ -244,30 +219,52 @@ public final class JunitCheck implements FailureWriter {
         List<TestResult> failures =
                 result.tests().stream().filter(TestResult::isNewFailure).toList();
         for (TestResult failure : failures) {
-            if (testsWithFiles.contains(failure.name())) {
+            if (failuresWithCounterexample.contains(failure.name())) {
                 return failure;
             }
         }
         return failures.isEmpty() ? null : failures.get(0);
     }
 
-    private static boolean isWorthPrinting(TestResult test) {
-        return test.verdict() != Verdict.PASS || !test.detail().isEmpty();
-    }
-
-    private static String headline(TestResult test) {
-        return test.name() + ": " + test.text();
-    }
-
-    /** The headline and the details of each wanted test, except for passed tests without details. */
-    private static List<String> details(RunResult result, Predicate<TestResult> wanted) {
+    /** The main failure in full, the verdict's sentence, and a headline for each other failed or inconclusive part. */
+    private static List<String> errorMessage(RunResult result, @Nullable TestResult mainFailure) {
         List<String> lines = new ArrayList<>();
-        for (TestResult test : result.tests()) {
-            if (wanted.test(test) && isWorthPrinting(test)) {
-                lines.add(headline(test));
-                test.detail().lines().forEach(lines::add);
+        for (TestResult part : result.tests()) {
+            if (Objects.equals(part, mainFailure)) {
+                lines.add(part.text());
+                part.detail().lines().forEach(lines::add);
+                lines.add("in " + part.name());
+            }
+        }
+        lines.add(result.lastLine());
+        for (TestResult part : result.tests()) {
+            boolean isOtherFailure = part.isNewFailure() && !Objects.equals(part, mainFailure);
+            if (part.isInconclusive() || isOtherFailure) {
+                lines.add(headline(part));
+                // If nothing has failed, the user needs to see in the message which code was not tested.
+                boolean listsUntestedCode = part.name().equals(DesignCoverage.RESULT_NAME);
+                if (mainFailure == null && listsUntestedCode) {
+                    part.detail().lines().forEach(lines::add);
+                }
             }
         }
         return lines;
+    }
+
+    /** The headline and the details of each wanted part, except for passed parts without details. */
+    private static List<String> describeParts(RunResult result, Predicate<TestResult> wanted) {
+        List<String> lines = new ArrayList<>();
+        for (TestResult part : result.tests()) {
+            boolean isWorthPrinting = part.verdict() != Verdict.PASS || !part.detail().isEmpty();
+            if (wanted.test(part) && isWorthPrinting) {
+                lines.add(headline(part));
+                part.detail().lines().forEach(lines::add);
+            }
+        }
+        return lines;
+    }
+
+    private static String headline(TestResult part) {
+        return part.name() + ": " + part.text();
     }
 }

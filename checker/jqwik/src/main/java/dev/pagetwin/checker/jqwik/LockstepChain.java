@@ -102,22 +102,24 @@ final class LockstepChain implements ActionChain<Twin> {
             }
             state = RunningState.FAILED;
             Twin stateAtFailure = chain.finalState().orElseThrow(() -> e);
-            throw explain(e, stateAtFailure);
+            Divergence found = stateAtFailure.divergence();
+            if (found == null) {
+                throw errorOfUsersCode(e);
+            }
+            throw recordDivergence(found, stateAtFailure);
         }
     }
 
-    /**
-     * Returns the error for a failed run: a {@link DivergenceError} if the two sides disagree, or else the failure of
-     * the user's own action or invariant.
-     */
-    private AssertionError explain(AssertionError thrown, Twin twin) {
-        Divergence found = twin.divergence();
-        if (found == null) {
-            return new AssertionError(
-                    thrown.getMessage() + System.lineSeparator()
-                            + "no counterexample was written, since pagetwin replay cannot run a test's own actions and invariants",
-                    thrown.getCause());
-        }
+    /** The error for a run in which the two sides agree, but the user's own action or invariant has failed. */
+    private static AssertionError errorOfUsersCode(AssertionError thrown) {
+        return new AssertionError(
+                thrown.getMessage() + System.lineSeparator()
+                        + "no counterexample was written, since pagetwin replay cannot run a test's own actions and invariants",
+                thrown.getCause());
+    }
+
+    /** Ends a run in which the two sides disagree. Remembers its error, and returns that error. */
+    private DivergenceError recordDivergence(Divergence found, Twin twin) {
         List<String> actions = new ArrayList<>(transformations());
         if (chain.running() == RunningState.SUCCEEDED) {
             // All of jqwik's actions have passed, so the divergence came in the cleanup.

@@ -191,7 +191,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     private static LockstepChains inPresets(Design design, String... names) {
         // If there are no names, this selects the default presets. The string "preset" is for error messages.
-        return new LockstepChains(design, PresetSelection.expandNames("preset", List.of(names)));
+        List<Preset> requestedPresets = PresetSelection.expandNames("preset", List.of(names));
+        return new LockstepChains(design, requestedPresets);
     }
 
     /**
@@ -328,7 +329,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         copy.reports = reports;
         copy.maxSteps = maxSteps;
         copy.requiresFullCoverage = requiresFullCoverage;
-
         return copy;
     }
 

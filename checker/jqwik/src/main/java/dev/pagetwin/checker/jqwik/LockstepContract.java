@@ -6,6 +6,7 @@ import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
+import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunBatch;
@@ -145,10 +146,10 @@ public abstract class LockstepContract {
      */
     @Example
     public void seededBugsAreAbsent() {
-        // searchAgrees checks whether enough of the design was tested, so this test need not.
         TestSetup setup = new TestSetup(chains().leavingCoverageToSearch());
         RunSchedule schedule = setup.searchSchedule();
-        // The search's schedule begins with the replays of the counterexamples. This test makes only those runs.
+        // The search's schedule begins with the replays of the counterexamples. This test makes only those runs, and
+        // leaves it to searchAgrees to check whether enough of the design was tested.
         if (schedule.replayCount() == 0) {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
@@ -202,10 +203,9 @@ public abstract class LockstepContract {
         LockstepChains chains = chains();
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTIVE_PRESETS : presets();
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
-        // The JunitCheck has two roles. It turns the verdict into a JUnit result. And as the argument of
-        // runInJUnitSuite, it writes the counterexample of a failure.
+        FailureWriter counterexampleWriter = check;
         check.run(context -> ExhaustiveCheck.ofAllStates(chains.design, chains.compare(), presets)
-                .runInJUnitSuite(check, context));
+                .runInJUnitSuite(counterexampleWriter, context));
     }
 
     /**
@@ -227,14 +227,19 @@ public abstract class LockstepContract {
             return;
         }
         List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
-        // The next line only helps with debugging. To learn how to find a design's leaks, pagetwin calls its hooks
-        // thousands of times while loading it, and a breakpoint in a hook would stop in those calls. So first replay
-        // the files on a copy that is loaded without the leak check. The breakpoint then stops in a counterexample
-        // first.
-        DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(design(), parameters()), files);
+        replayForDebugger(files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
         check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
+    }
+
+    /**
+     * Makes a breakpoint in a hook stop in a counterexample first. Loading a design calls its hooks thousands of times,
+     * to learn how to find its leaks, and the breakpoint would stop in those calls. So this method replays the files
+     * beforehand, on a copy of the design that is loaded without the leak check.
+     */
+    private void replayForDebugger(List<Path> files) {
+        DebuggerReplay.replayInAdvance(() -> UserDesign.loadWithoutLeakCheck(design(), parameters()), files);
     }
 
     /**

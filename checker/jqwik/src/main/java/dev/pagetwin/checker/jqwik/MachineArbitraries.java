@@ -91,8 +91,8 @@ final class MachineArbitraries {
      * contpte and names no CPU model, one of the design's CPU models is drawn too.
      */
     static Arbitrary<Preset> variants(Preset preset, Design design) {
-        return Combinators.combine(
-                        Arbitraries.of(PresetVariants.forRandomRuns(preset, design)), Arbitraries.of(design.cpus()))
+        Arbitrary<Preset> variants = Arbitraries.of(PresetVariants.forRandomRuns(preset, design));
+        return Combinators.combine(variants, Arbitraries.of(design.cpus()))
                 .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
     }
 

@@ -33,10 +33,9 @@ import net.jqwik.api.state.Transformer;
  * <p>A <em>step</em> is one atomic operation of the kernel. A <em>call</em>, such as "swap out", takes several steps.
  * An action may stop before the last step of a call, so that later actions race with the unfinished call.
  *
- * <p>Most actions below work in the same way. {@code drawOrSkip} lets jqwik draw a choice that fits the specification's
- * state, {@code twin.machine()}, and skips the action if no choice fits. {@code transformers.following} then builds the
- * code that runs the action, which jqwik calls a transformer. That code takes the steps of a {@link Goal}: a function
- * that gives the next step for a state, or null when it is done.
+ * <p>Most actions below have the form {@code drawOrSkip(choices, run)}. jqwik draws one of the choices, which all fit
+ * the specification's state, {@code twin.machine()}. If there is no choice, the action is skipped. {@code run} turns
+ * the drawn choice into a {@link Transformer}, which is jqwik's name for the code that takes the steps.
  *
  * <p>jqwik shrinks a failing chain by removing actions, so each action must be able to run in any state. If a step is
  * then no longer possible, the specification and the implementation just reject it.
@@ -79,9 +78,8 @@ final class MmActions {
                 .withAction(30, singleStep())
                 .withAction(16, wholeCall())
                 .withAction(24, racingCall())
-                // Both actions try a rejected step. The second tries only steps that must wait for another task.
-                .withAction(6, rejectedStep(RejectionRanks.FORBIDDEN))
-                .withAction(8, rejectedStep(RejectionRanks.CONTENDED))
+                .withAction(6, anyRejectedStep())
+                .withAction(8, stepThatMustWait())
                 .withAction(10, storeTag())
                 .withAction(3, storeData())
                 .withAction(5, loadData())
@@ -113,76 +111,49 @@ final class MmActions {
      * unfinished, and the next actions race with it.
      */
     private Action.Dependent<Twin> singleStep() {
-        return twin -> drawOrSkip(
-                arbitraries.enabledOps(twin.machine()),
-                op -> transformers.following("step " + OpText.brief(op), () -> justStep(op)));
+        return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), op -> takeStep("step ", op));
     }
 
     /** Takes one enabled step, and then finishes all unfinished calls. */
     private Action.Dependent<Twin> wholeCall() {
-        return twin -> drawOrSkip(
-                arbitraries.enabledOps(twin.machine()),
-                op -> transformers.following(OpText.brief(op), () -> wholeCallFrom(op)));
+        return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), this::makeCall);
     }
 
     /** Makes a whole call, while another CPU uses a PTE in the middle of each step. */
     private Action.Dependent<Twin> racingCall() {
-        return twin -> drawOrSkip(arbitraries.racedOps(twin.machine()), this::wholeCallWithRace);
+        return twin -> drawOrSkip(arbitraries.racedOps(twin.machine()), this::makeCallWithRace);
     }
 
     /** Makes a whole call while another CPU holds a lock, so that a trylock in the implementation fails. */
     Action.Dependent<Twin> callWithBusyLock() {
-        return twin -> drawOrSkip(arbitraries.opsWithBusyLock(twin.machine()), this::wholeCallWithRace);
+        return twin -> drawOrSkip(arbitraries.opsWithBusyLock(twin.machine()), this::makeCallWithRace);
     }
 
-    /**
-     * Makes a whole call with a race. {@code raced} holds the call's first step, and what the other CPU does during
-     * that step. The other CPU does the same during each later step.
-     */
-    private Transformer<Twin> wholeCallWithRace(Raced raced) {
-        return transformers.following(OpText.brief(raced), () -> {
-            Op firstStep = raced.alone();
-            return withRace(wholeCallFrom(firstStep), raced.race());
-        });
+    /** Tries a step whose objects exist, but which the specification rejects. The implementation must reject it too. */
+    private Action.Dependent<Twin> anyRejectedStep() {
+        return twin -> drawOrSkip(arbitraries.rejectedOps(twin.machine(), RejectionRanks.FORBIDDEN), this::tryStep);
     }
 
-    /**
-     * Tries a step that the specification rejects. The implementation must reject it too.
-     *
-     * @param minRank the lowest {@link RejectionRanks#rank} to try. The rank rises with the reason for the rejection:
-     *     an object is missing, the object's state forbids the step, or the step must wait for another task
-     */
-    private Action.Dependent<Twin> rejectedStep(int minRank) {
-        return twin -> drawOrSkip(
-                arbitraries.rejectedOps(twin.machine(), minRank),
-                op -> transformers.following("try " + OpText.brief(op), () -> justStep(op)));
+    /** Tries a step that the specification rejects because the step must wait for another task. */
+    private Action.Dependent<Twin> stepThatMustWait() {
+        return twin -> drawOrSkip(arbitraries.rejectedOps(twin.machine(), RejectionRanks.CONTENDED), this::tryStep);
     }
 
     // ---- Longer sequences, which random single steps would seldom complete
 
     /** Faults a page in if necessary, and stores a memory tag in it. */
     private Action.Dependent<Twin> storeTag() {
-        return twin ->
-                drawOrSkip(arbitraries.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
+        return twin -> drawOrSkip(arbitraries.tagStores(twin.machine()), this::faultAndStore);
     }
 
     /** Faults a page in if necessary, and stores data in it. */
     private Action.Dependent<Twin> storeData() {
-        return twin ->
-                drawOrSkip(arbitraries.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
+        return twin -> drawOrSkip(arbitraries.dataStores(twin.machine()), this::faultAndStore);
     }
 
     /** Faults in a page that has no present PTE, and reads it. */
     private Action.Dependent<Twin> loadData() {
-        return twin ->
-                drawOrSkip(arbitraries.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
-    }
-
-    /** Takes the page faults that an access needs, and then makes the access. */
-    private Transformer<Twin> afterFaults(Access access, boolean write) {
-        return transformers.following(
-                "fault and " + OpText.brief(access.op()),
-                () -> goals.access(access.mm(), access.va(), write).then(justStep(access.op())));
+        return twin -> drawOrSkip(arbitraries.faultingLoads(twin.machine()), this::faultAndLoad);
     }
 
     /** Finishes all calls that earlier actions have left unfinished. */
@@ -199,8 +170,7 @@ final class MmActions {
 
     /** Adds actions that make a whole call on a range of pages in one step, which runs an optimised loop. */
     ActionChainArbitrary<Twin> withCallsOnRanges(ActionChainArbitrary<Twin> chains) {
-        return new RangeActions(bounds, call -> transformers.following(OpText.brief(call), () -> justStep(call)))
-                .addTo(chains);
+        return new RangeActions(bounds, call -> takeStep(/* prefix= */ "", call)).addTo(chains);
     }
 
     /** The implementation saves its state and restores it, as it does in an exhaustive search. */
@@ -208,7 +178,47 @@ final class MmActions {
         return Action.just(transformers.following("save and restore the state", () -> justStep(new Bulk.Snapshot())));
     }
 
-    // ---- Goals
+    // ---- Transformers. transformers.following(text, goal) takes the goal's steps, and shows as "text" in reports.
+
+    private Transformer<Twin> takeStep(String prefix, Op op) {
+        return transformers.following(prefix + OpText.brief(op), () -> justStep(op));
+    }
+
+    private Transformer<Twin> tryStep(Op op) {
+        return takeStep("try ", op);
+    }
+
+    private Transformer<Twin> makeCall(Op firstStep) {
+        return transformers.following(OpText.brief(firstStep), () -> wholeCallFrom(firstStep));
+    }
+
+    /**
+     * {@code raced} holds the call's first step, and what the other CPU does during that step. The other CPU does the
+     * same during each later step.
+     */
+    private Transformer<Twin> makeCallWithRace(Raced raced) {
+        return transformers.following(OpText.brief(raced), () -> {
+            Op firstStep = raced.alone();
+            return withRace(wholeCallFrom(firstStep), raced.race());
+        });
+    }
+
+    private Transformer<Twin> faultAndStore(Access store) {
+        return faultAndAccess(store, /* write= */ true);
+    }
+
+    private Transformer<Twin> faultAndLoad(Access load) {
+        return faultAndAccess(load, /* write= */ false);
+    }
+
+    private Transformer<Twin> faultAndAccess(Access access, boolean write) {
+        return transformers.following("fault and " + OpText.brief(access.op()), () -> {
+            Goal pageFaults = goals.access(access.mm(), access.va(), write);
+            return pageFaults.then(justStep(access.op()));
+        });
+    }
+
+    // ---- Goals. A goal gives the next step for a state m, or null when it is done.
 
     /** A goal that takes the given step, and then finishes all unfinished calls. */
     private Goal wholeCallFrom(Op first) {

@@ -75,14 +75,12 @@ final class RangeActions {
                 .withAction(40, actionDrawing(this::swapOut))
                 .withAction(25, actionDrawing(this::swapIn))
                 .withAction(8, actionDrawing(this::swapoff))
-                .withAction(
-                        16,
-                        actionDrawing(m -> Arbitraries.of(bounds.deviceIds()).map(Swapon::new)))
+                .withAction(16, actionDrawing(this::swapon))
                 .withAction(18, actionDrawing(this::fork))
                 .withAction(18, actionDrawing(this::mremap))
                 .withAction(18, actionDrawing(this::mprotect))
                 .withAction(10, actionDrawing(this::munmap))
-                .withAction(5, actionDrawing(m -> processes(m::alive).map(Bulk.Exit::new)));
+                .withAction(5, actionDrawing(this::exit));
     }
 
     /** An action that draws a call for the current state, and makes it. jqwik does not shrink the call's arguments. */
@@ -127,12 +125,20 @@ final class RangeActions {
                 .as((range, page) -> new Bulk.SwapIn(range.mm(), range.va(), range.len(), page));
     }
 
+    private Arbitrary<Op> swapon(Machine m) {
+        return Arbitraries.of(bounds.deviceIds()).map(Swapon::new);
+    }
+
     private Arbitrary<Op> swapoff(Machine m) {
         return combine(Arbitraries.of(bounds.deviceIds()), frames(m)).as(Bulk.Swapoff::new);
     }
 
     private Arbitrary<Op> fork(Machine m) {
         return combine(processes(m::alive), processes(mm -> !m.alive(mm))).as(Bulk.Fork::new);
+    }
+
+    private Arbitrary<Op> exit(Machine m) {
+        return processes(m::alive).map(Bulk.Exit::new);
     }
 
     /** The range keeps its size, shrinks or grows. Without a destination it stays in place. */

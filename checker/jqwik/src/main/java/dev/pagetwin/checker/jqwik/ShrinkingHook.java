@@ -91,9 +91,12 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
                 firstFailure = failure;
                 isShrinking = true;
             }
-            // Report a different failure as "satisfied". "Invalid" would not do, because jqwik goes on to shrink an
-            // invalid candidate.
-            return failure.equals(firstFailure) ? result : TryExecutionResult.satisfied();
+            if (failure.equals(firstFailure)) {
+                return result;
+            }
+            // Report a different failure as passed ("satisfied"). jqwik's third kind of result, "invalid", would not
+            // do, because jqwik goes on to shrink an invalid candidate.
+            return TryExecutionResult.satisfied();
         }
 
         /**

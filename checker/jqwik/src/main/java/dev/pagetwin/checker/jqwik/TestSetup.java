@@ -15,11 +15,12 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.Shrinkable;
 import net.jqwik.api.Tuple.Tuple2;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
@@ -49,8 +50,7 @@ record TestSetup(LockstepChains settings) {
     private static final int BUSY_LOCK_WEIGHT = 16;
 
     /**
-     * Returns a generator that draws a preset, then a variant of the preset's machine, and then a chain on that
-     * machine.
+     * Returns a generator of chains.
      *
      * @param genSize jqwik's hint for the size of generated values
      * @throws BadInput if the user's restrictions leave no operation
@@ -63,26 +63,7 @@ record TestSetup(LockstepChains settings) {
         if (settings.isBuiltIn && !allowsCallsOnRanges()) {
             statistics.addUntested("whole calls on ranges, which cannot keep to presets or restrictions");
         }
-        RandomGenerator<Preset> anyPreset =
-                MachineArbitraries.presets(settings.presets, settings.design).generator(genSize);
-        Map<Preset, MmArbitraries> arbitrariesByPreset = new ConcurrentHashMap<>();
-        // The draws are nested by hand, because jqwik never shrinks a chain that comes from flatMap.
-        return random -> {
-            Preset preset = anyPreset.next(random).value();
-            boolean isWide = allowsCallsOnRanges()
-                    && MachineArbitraries.canWiden(preset)
-                    && random.nextInt(100) < PERCENT_WIDE;
-            Arbitrary<Preset> machines = isWide
-                    ? MachineArbitraries.wideVariants(preset, settings.design)
-                    : MachineArbitraries.variants(preset, settings.design);
-            Preset machine = machines.generator(genSize).next(random).value();
-            MmArbitraries arbitraries =
-                    arbitrariesByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
-            MmActions actions = new MmActions(
-                    preset.withBounds(machine.bounds()), arbitraries, settings.allowed, settings.maxSteps);
-            Arbitrary<LockstepChain> chainsOnMachine = chains(machine, isWide, actions, statistics);
-            return new RerunnableChain(chainsOnMachine.generator(genSize).next(random));
-        };
+        return new ChainGenerator(statistics, genSize);
     }
 
     /**
@@ -92,40 +73,6 @@ record TestSetup(LockstepChains settings) {
      */
     private boolean allowsCallsOnRanges() {
         return settings.isBuiltIn && !settings.isRestricted && !hasNamedPresets();
-    }
-
-    /** The chains on one machine: the standard actions, the optional actions that apply, and the user's actions. */
-    private Arbitrary<LockstepChain> chains(
-            Preset machine, boolean isWide, MmActions actions, ChainStatistics statistics) {
-        // A Twin holds the specification and the design. jqwik creates a new Twin each time it reruns the chain to
-        // shrink it. The statistics count only the first run.
-        AtomicInteger boots = new AtomicInteger();
-        ActionChainArbitrary<Twin> chains = actions.chains(() -> {
-            boolean isFirstRun = boots.incrementAndGet() == 1;
-            RunObserver stepCounter =
-                    isFirstRun ? statistics.recordRunStart("chain", settings.design, machine) : RunObserver.NONE;
-            return new Twin(machine.bounds(), settings.design, settings.compare, stepCounter);
-        });
-        if (isWide) {
-            chains = actions.withCallsOnRanges(chains);
-        }
-        if (allowsCallsOnRanges()) {
-            chains = chains.withAction(SNAPSHOT_WEIGHT, actions.snapshot());
-        }
-        if (settings.design.triesLocks()) {
-            chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());
-        }
-        for (Tuple2<Integer, Action<Twin>> weightAndAction : settings.userActions) {
-            chains = chains.withAction(weightAndAction.get1(), weightAndAction.get2());
-        }
-        ChainSetup setup =
-                new ChainSetup(settings.design, machine, settings.compare, settings.allowed, settings.reports);
-        Consumer<Twin> afterRun = twin -> {
-            if (boots.get() == 1) {
-                statistics.recordRunEnd(twin);
-            }
-        };
-        return chains.map(chain -> new LockstepChain(chain, setup, actions::cleanUp, afterRun));
     }
 
     /**
@@ -161,7 +108,7 @@ record TestSetup(LockstepChains settings) {
         if (settings.maxSteps < Integer.MAX_VALUE) {
             statistics.addUntested("runs of more than " + Phrases.count(settings.maxSteps, "step"));
         }
-        // With leavesCoverageToSearch, the same test class also runs pagetwin's own search, which checks the coverage.
+        // In a LockstepContract, only pagetwin's own search checks the coverage. Its other tests skip this.
         if (!settings.leavesCoverageToSearch) {
             statistics.requirements().requireDesign(settings.design);
             statistics.addUntested(ScopeSummary.REAL_LINUX);
@@ -193,5 +140,92 @@ record TestSetup(LockstepChains settings) {
         List<OpKind> allowedKinds =
                 Ops.KINDS.stream().filter(settings::allowsAnyStepOf).toList();
         requirements.requirePresetsAndOperations(namedPresets, allowedKinds);
+    }
+
+    /**
+     * Draws a preset, then a variant of the preset's machine, and then a chain on that variant. jqwik's {@code flatMap}
+     * could nest these draws, but jqwik never shrinks a chain that comes from it.
+     */
+    private final class ChainGenerator implements RandomGenerator<ActionChain<Twin>> {
+        private final ChainStatistics statistics;
+        private final int genSize;
+        private final RandomGenerator<Preset> presets;
+
+        /** Caches the generators of single steps. All variants of a preset use the same. */
+        private final Map<Preset, MmArbitraries> stepsByPreset = new ConcurrentHashMap<>();
+
+        ChainGenerator(ChainStatistics statistics, int genSize) {
+            this.statistics = statistics;
+            this.genSize = genSize;
+            this.presets = MachineArbitraries.presets(settings.presets, settings.design).generator(genSize);
+        }
+
+        @Override
+        public Shrinkable<ActionChain<Twin>> next(Random random) {
+            Preset preset = presets.next(random).value();
+            boolean isWide =
+                    allowsCallsOnRanges() && MachineArbitraries.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+            Arbitrary<Preset> variants = isWide
+                    ? MachineArbitraries.wideVariants(preset, settings.design)
+                    : MachineArbitraries.variants(preset, settings.design);
+            Preset variant = variants.generator(genSize).next(random).value();
+            Arbitrary<LockstepChain> chains = chainsOn(variant, isWide, actionsFor(preset, variant));
+            return new RerunnableChain(chains.generator(genSize).next(random));
+        }
+
+        /** The actions for the preset's operations, on a machine of the variant's size. */
+        private MmActions actionsFor(Preset preset, Preset variant) {
+            MmArbitraries steps =
+                    stepsByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
+            return new MmActions(preset.withBounds(variant.bounds()), steps, settings.allowed, settings.maxSteps);
+        }
+
+        /** Chains of the standard actions, the optional actions that apply, and the user's actions. */
+        private Arbitrary<LockstepChain> chainsOn(Preset variant, boolean isWide, MmActions actions) {
+            RunsOfChain runs = new RunsOfChain(variant, statistics);
+            ActionChainArbitrary<Twin> chains = actions.chains(runs::start);
+            if (isWide) {
+                chains = actions.withCallsOnRanges(chains);
+            }
+            if (allowsCallsOnRanges()) {
+                chains = chains.withAction(SNAPSHOT_WEIGHT, actions.snapshot());
+            }
+            if (settings.design.triesLocks()) {
+                chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());
+            }
+            for (Tuple2<Integer, Action<Twin>> weightAndAction : settings.userActions) {
+                chains = chains.withAction(weightAndAction.get1(), weightAndAction.get2());
+            }
+            ChainSetup setup =
+                    new ChainSetup(settings.design, variant, settings.compare, settings.allowed, settings.reports);
+            return chains.map(chain -> new LockstepChain(chain, setup, actions::cleanUp, runs::end));
+        }
+    }
+
+    /** Starts and ends the runs of one chain. jqwik reruns a chain to shrink it, but only the first run is counted. */
+    private final class RunsOfChain {
+        private final Preset variant;
+        private final ChainStatistics statistics;
+        private final AtomicInteger startedRuns = new AtomicInteger();
+
+        RunsOfChain(Preset variant, ChainStatistics statistics) {
+            this.variant = variant;
+            this.statistics = statistics;
+        }
+
+        /** Returns a new {@link Twin}, which holds the specification and the design in their initial states. */
+        Twin start() {
+            boolean isFirstRun = startedRuns.incrementAndGet() == 1;
+            RunObserver stepCounter =
+                    isFirstRun ? statistics.recordRunStart("chain", settings.design, variant) : RunObserver.NONE;
+            return new Twin(variant.bounds(), settings.design, settings.compare, stepCounter);
+        }
+
+        void end(Twin twin) {
+            boolean isFirstRun = startedRuns.get() == 1;
+            if (isFirstRun) {
+                statistics.recordRunEnd(twin);
+            }
+        }
     }
 }

@@ -58,10 +58,15 @@ final class UnusedTestFileFinder {
      */
     static List<String> findProblems(Path project, Class<?> test, Collection<Object> ranHere) {
         List<@Nullable Object> contracts = new ArrayList<>(ranHere);
-        for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
-                rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), name -> true)) {
+        List<Class<?>> otherContractClasses = ReflectionSupport.findAllClassesInClasspathRoot(
+                rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), name -> true);
+        for (Class<?> type : otherContractClasses) {
             contracts.add(ReflectionSupport.newInstance(type));
         }
+        return findUnrunFiles(directoriesOf(contracts, project), project);
+    }
+
+    private static List<ContractDirectory> directoriesOf(List<@Nullable Object> contracts, Path project) {
         List<ContractDirectory> directories = new ArrayList<>();
         for (Object contract : contracts) {
             if (contract instanceof LockstepContract lockstep) {
@@ -72,7 +77,7 @@ final class UnusedTestFileFinder {
                 directories.add(new ContractDirectory(project.resolve(litmus.directory()), LITMUS_SUFFIXES));
             }
         }
-        return findUnrunFiles(directories, project);
+        return directories;
     }
 
     /**

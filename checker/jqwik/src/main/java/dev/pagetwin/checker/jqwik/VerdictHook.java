@@ -2,8 +2,6 @@ package dev.pagetwin.checker.jqwik;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
@@ -31,35 +29,66 @@ public final class VerdictHook implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
-        // Whether pagetwin has printed the result. This is true from the start for a test that prints its own result.
-        AtomicBoolean verdictReported = new AtomicBoolean(printsOwnVerdict(context.targetMethod()));
-        boolean wantsTables = hasStatisticsReport(context);
-        boolean hasNoOtherParameters = takesAtMostAChain(context.targetMethod());
-        // The reporter evaluates these two conditions later, when jqwik is about to print.
-        BooleanSupplier hidesTables = () -> statistics.hasStartedARun() && !wantsTables;
-        BooleanSupplier hidesResult = () -> verdictReported.get() && hasNoOtherParameters;
-        context.wrapReporter(shown -> new QuietReporter(shown, hidesTables, hidesResult));
-
+        PropertyOutput output = new PropertyOutput(context, statistics);
+        // The reporter asks the two questions later, whenever jqwik is about to print.
+        context.wrapReporter(reporter -> new QuietReporter(reporter, output::hidesTables, output::hidesJqwikReport));
         try {
             PropertyExecutionResult result = property.execute();
-            if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
-                if (statistics.hasStartedARun()) {
-                    ConsoleStatusLine.finish(name(context, result), "PASS: " + statistics.textOfPass());
-                    verdictReported.set(true);
-                } else {
-                    ConsoleStatusLine.end("PASS: no chain of pagetwin ran");
-                }
-                if (wantsTables) {
-                    statistics.detailLines().forEach(note -> System.out.println("pagetwin: " + note));
-                }
-            } else if (hasDetailedFailure(result)) {
-                // pagetwin's error already lists the failing steps. Other errors do not, and need jqwik's report.
-                verdictReported.set(true);
-            }
+            output.report(result);
             return result;
         } finally {
-            // End the test's line on the console, unless a PASS has ended it above.
+            // End the test's line on the console, unless a PASS has ended it.
             ConsoleStatusLine.endWithoutPass();
+        }
+    }
+
+    /** Prints pagetwin's output for one property, and decides what to hide of jqwik's output. */
+    private static final class PropertyOutput {
+        private final PropertyLifecycleContext context;
+        private final ChainStatistics statistics;
+        private final boolean wantsTables;
+
+        /** Whether the test has parameters besides a chain or a seed. Only jqwik's report shows their values. */
+        private final boolean hasOtherParameters;
+
+        /** Whether pagetwin tells the user the property's result, so that jqwik need not. */
+        private volatile boolean pagetwinShowsResult;
+
+        PropertyOutput(PropertyLifecycleContext context, ChainStatistics statistics) {
+            this.context = context;
+            this.statistics = statistics;
+            this.pagetwinShowsResult = printsOwnVerdict(context.targetMethod());
+            this.wantsTables = hasStatisticsReport(context);
+            this.hasOtherParameters = !takesAtMostAChainOrSeed(context.targetMethod());
+        }
+
+        void report(PropertyExecutionResult result) {
+            if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
+                printPass(result);
+            } else if (hasDetailedFailure(result)) {
+                // pagetwin's error already lists the failing steps. Other errors do not, and need jqwik's report.
+                pagetwinShowsResult = true;
+            }
+        }
+
+        private void printPass(PropertyExecutionResult result) {
+            if (statistics.hasStartedARun()) {
+                ConsoleStatusLine.finish(nameAndSeed(context, result), "PASS: " + statistics.textOfPass());
+                pagetwinShowsResult = true;
+            } else {
+                ConsoleStatusLine.end("PASS: no chain of pagetwin ran");
+            }
+            if (wantsTables) {
+                statistics.detailLines().forEach(note -> System.out.println("pagetwin: " + note));
+            }
+        }
+
+        boolean hidesTables() {
+            return statistics.hasStartedARun() && !wantsTables;
+        }
+
+        boolean hidesJqwikReport() {
+            return pagetwinShowsResult && !hasOtherParameters;
         }
     }
 
@@ -73,20 +102,14 @@ public final class VerdictHook implements AroundPropertyHook {
         return result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure;
     }
 
-    /**
-     * The property's name and seed, which begin the PASS line. Usually {@link SeedHook} has printed them already, and
-     * this text is not used.
-     */
-    private static String name(PropertyLifecycleContext context, PropertyExecutionResult result) {
+    /** The start of the PASS line, for the case that {@link SeedHook} has not printed it already. */
+    private static String nameAndSeed(PropertyLifecycleContext context, PropertyExecutionResult result) {
         boolean usesSeed = context.targetMethod().getParameterCount() > 0;
         return context.label() + (usesSeed ? ", seed " + result.seed().orElse("unknown") : "");
     }
 
-    /**
-     * Whether the test has no parameter, or only a chain, or only the seed for pagetwin's own search. If it has other
-     * parameters, jqwik's report must stay, since only that report shows their values.
-     */
-    private static boolean takesAtMostAChain(Method test) {
+    /** Whether the test has no parameter, or only a chain, or only the seed for pagetwin's own search. */
+    private static boolean takesAtMostAChainOrSeed(Method test) {
         Parameter[] parameters = test.getParameters();
         if (parameters.length != 1) {
             return parameters.length == 0;

@@ -8,6 +8,7 @@ import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.arch.tagstorage.BlockRange;
 import dev.pagetwin.impl.arch.tagstorage.RfcBlockRange;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.PageAlloc;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
@@ -17,20 +18,18 @@ import java.util.function.Function;
  * Deliberate bugs, which the checker must find, in the selection and reference counting of tag storage blocks.
  *
  * <p>A <i>block</i> is memory that holds the tags of several pages. While none of those pages is tagged, the block may
- * hold data instead. So a page must <i>reserve</i> its block before it uses tags.
- * {@code addUsers} and {@code removeUsers} raise and lower the block's count of such pages, its {@code users}. A
- * <i>region</i> is a range of pages together with their blocks. The {@link RfcBlockRange} classes compute the blocks of
- * a folio as the posted RFC patches did.
+ * hold data instead. So a page must <i>reserve</i> its block before it uses tags. The block counts such pages as its
+ * {@code users}. A <i>region</i> is a range of pages together with their blocks.
  *
  * <p>The arguments of {@code tagStorageBug} are the bug's id, the name of the small machine on which a search finds it,
- * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
- * follows, mostly as a subclass that replaces one part of the implementation's kernel {@code k}. See
- * {@link BugBuilder}.
+ * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The last call of
+ * each entry supplies the faulty code, in which {@code k} is the state of the kernel. See {@link BugBuilder}.
  */
 final class BlockBugs {
     private BlockBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // ---- The wrong blocks are reserved. These bugs use the formulas of the posted RFC patches.
             // Two tag storage blocks are reserved where one is enough.
             tagStorageBug("tagstorage-v2-blocks", "tiny-storage-large", "TagBlockCountMatchesUsers")
                     .withOrigin("review of \"[PATCH RFC v2 16/27] arm64: mte: Manage tag storage on page allocation\"")
@@ -38,13 +37,8 @@ final class BlockBugs {
             // The last folio of a region reserves memory beyond the tag storage.
             tagStorageBug("tagstorage-v2-past-the-end", "tiny-storage-end", AGREEMENT)
                     .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
-                    .inDesign(withBlockRange(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
-                        @Override
-                        public boolean unavailableForData(@PfnNo int frame) {
-                            // A frame beyond the tag storage is unavailable too, once it is reserved as a block.
-                            return super.unavailableForData(frame) || k.storage.users(frame) > 0;
-                        }
-                    })),
+                    .inDesign(withBlockRange(RfcBlockRange.V2::new)
+                            .with(PageAlloc.class, BlockBugs::allocatorThatSkipsAllReservedFrames)),
             // One tag storage block is reserved where two are needed.
             tagStorageBug("tagstorage-v3-blocks", "tiny-storage-order", "TagBlockCountMatchesUsers")
                     .withOrigin("derived from RFC v3 of " + PatchSubjects.TAG_STORAGE)
@@ -56,12 +50,14 @@ final class BlockBugs {
             // A folio spans two three-page tag storage blocks, but only one is reserved.
             tagStorageBug("tagstorage-v3-fixed-blocks", "tiny-storage-odd", "TagBlockCountMatchesUsers")
                     .withOrigin("synthetic: a partial fix for RFC v3 of " + PatchSubjects.TAG_STORAGE)
-                    // Reply is the fix that the patches' author proposed in a reply to a review.
+                    // The patches' author proposed this fix in a reply to a review.
                     .inDesign(withBlockRange(RfcBlockRange.Reply::new)),
             // A misaligned region makes a folio span two tag storage blocks.
             tagStorageBug("tagstorage-region-start", "tiny-storage-start", "TagBlockCountMatchesUsers")
                     .withOrigin("derived from " + PatchSubjects.TAG_STORAGE)
                     .inDesign(withBlockRange(RfcBlockRange.V2::new)),
+
+            // ---- The right blocks are reserved, but their users are recorded wrongly.
             // A tag storage block counts reservations instead of pages.
             tagStorageBug("tagstorage-counts-reservations", "tiny-storage-large", "TagBlockCountMatchesUsers")
                     .withOrigin("a prototype that preceded " + PatchSubjects.TAG_STORAGE)
@@ -73,6 +69,7 @@ final class BlockBugs {
 
                         @Override
                         protected void removeUsers(@PfnNo int block, int removedUsers) {
+                            // Remove one user, if there is any.
                             super.removeUsers(block, Math.min(users(block), 1));
                         }
                     }),
@@ -109,12 +106,23 @@ final class BlockBugs {
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void removeUsers(@PfnNo int block, int removedUsers) {
-                            super.removeUsers(block, users(block));
+                            int allUsers = users(block);
+                            super.removeUsers(block, allUsers);
                         }
                     }));
 
     /** The implementation, with another computation of the tag storage blocks that a range of pages needs. */
     private static Reference withBlockRange(Function<TagRegion, BlockRange> range) {
         return Reference.MTE.with(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames, range));
+    }
+
+    /** A page allocator that hands out no frame that is reserved as a block, even one beyond the tag storage. */
+    private static PageAlloc allocatorThatSkipsAllReservedFrames(Core kernel) {
+        return new PageAlloc(kernel) {
+            @Override
+            public boolean unavailableForData(@PfnNo int frame) {
+                return super.unavailableForData(frame) || k.storage.users(frame) > 0;
+            }
+        };
     }
 }

@@ -16,8 +16,8 @@ import java.util.List;
  *
  * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
  * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
- * follows, as a subclass that replaces the page tables of the implementation's kernel {@code k}. See {@link
- * BugBuilder}.
+ * follows, as a subclass of the page tables of the implementation's kernel {@code k}. A PTE is addressed by its
+ * process, {@code mm}, and its virtual page number, {@code va}. See {@link BugBuilder}.
  *
  * <p>One conceivable bug is left out: clearing a block could report the gathered bits for its first PTE only. That
  * would do no harm, since the folio ends up in the same state.
@@ -43,7 +43,8 @@ final class ContpteAgeBugs {
                         @Override
                         protected void clearFlags(int mm, int va, int flags) {
                             // A separate read and write, in place of an atomic update.
-                            write(mm, va, cleared(word(mm, va), flags));
+                            long pte = word(mm, va);
+                            write(mm, va, cleared(pte, flags));
                         }
                     }),
             // MADV_FREE cleans only the first contpte block of a batch.
@@ -63,7 +64,8 @@ final class ContpteAgeBugs {
                         protected long clearBlock(int mm, int first, long pte) {
                             // The result should be pte plus the young and dirty bits of the block. Add only dirty.
                             long withFlagsOfBlock = super.clearBlock(mm, first, pte);
-                            return PteCodec.withFlagsOf(pte, PteCodec.mkOld(withFlagsOfBlock));
+                            long withoutYoung = PteCodec.mkOld(withFlagsOfBlock);
+                            return PteCodec.withFlagsOf(pte, withoutYoung);
                         }
                     }),
             // ptep_get misses an access flag set elsewhere in the contpte block.
@@ -71,6 +73,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long withFlagsOfBlock(int mm, int va, long word) {
+                            // Keep the young bit of the block only if this PTE itself is young.
                             long pte = super.withFlagsOfBlock(mm, va, word);
                             return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
                         }
@@ -80,7 +83,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
-                            // Round down to the first page of the block, and age only that PTE.
+                            // Age only the first PTE of the block.
                             int first = va & -k.geometry.cont();
                             write(mm, first, PteCodec.mkOld(word(mm, first)));
                         }
@@ -103,7 +106,8 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
-                            write(mm, va, PteCodec.mkOld(PteCodec.withoutCont(word(mm, va))));
+                            long withoutCont = PteCodec.withoutCont(word(mm, va));
+                            write(mm, va, PteCodec.mkOld(withoutCont));
                         }
                     }),
             // A batched clear returns the first PTE as it was before the clear.
@@ -112,9 +116,9 @@ final class ContpteAgeBugs {
                         @Override
                         public long getAndClearAll(int mm, int va, int count) {
                             // This misses a dirty bit that a racing store sets during the clear.
-                            long pte = PteCodec.withoutCont(get(mm, va));
+                            long pteBeforeClear = PteCodec.withoutCont(get(mm, va));
                             super.getAndClearAll(mm, va, count);
-                            return pte;
+                            return pteBeforeClear;
                         }
                     }));
 }

@@ -14,8 +14,9 @@ import java.util.List;
  *
  * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
  * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
- * follows, mostly as a subclass that replaces the page tables of the implementation's kernel {@code k}. An override
- * that is empty skips an action, and one that returns true skips a check. See {@link BugBuilder}.
+ * follows, mostly as a subclass of the page tables of the implementation's kernel {@code k}. An override that is empty
+ * skips an action, and one that returns true skips a check. A <i>word</i> is a raw PTE, as it is stored. See
+ * {@link BugBuilder}.
  *
  * <p>{@link ContpteAgeBugs} and {@link ContpteRaceBugs} have more bugs. Bugs in kernel page tables, in hugetlb and in
  * redundant fold attempts are left out, because the model cannot detect them.
@@ -24,6 +25,7 @@ final class ContpteBugs {
     private ContpteBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // ---- A block is folded although it does not qualify
             // mremap folds a contpte block whose first PFN is misaligned.
             contpteBug("fold-ignores-pfn-alignment", "tiny-contpte-blocks", "ContpteBlockIsAligned")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -68,6 +70,8 @@ final class ContpteBugs {
                             return PteCodec.isPresent(pte);
                         }
                     }),
+
+            // ---- The PTEs are rewritten wrongly. Linux's contpte_convert() does that, to fold or to unfold.
             // A contpte unfold loses a dirty bit.
             contpteBug("convert-forgets-dirty", "contpte+mprotect", AGREEMENT)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -75,7 +79,8 @@ final class ContpteBugs {
                         protected long clearBlock(int mm, int first, long pte) {
                             // The result should be pte plus the young and dirty bits of the block. Add only young.
                             long withFlagsOfBlock = super.clearBlock(mm, first, pte);
-                            return PteCodec.withFlagsOf(pte, PteCodec.clean(withFlagsOfBlock));
+                            long withoutDirty = PteCodec.clean(withFlagsOfBlock);
+                            return PteCodec.withFlagsOf(pte, withoutDirty);
                         }
                     }),
             // A contpte unfold skips the TLB flush.
@@ -105,6 +110,8 @@ final class ContpteBugs {
                             }
                         }
                     }),
+
+            // ---- PTEs are changed, moved or cleared wrongly, often without the unfold that must come first
             // Unmapping one page of a contpte block does not unfold it.
             contpteBug("set-forgets-unfold", "contpte+zap", "ContpteBlockIsWhole")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -150,8 +157,9 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long wrprotected(long word) {
-                            // softwareOnly drops the hardware's dirty state from the raw PTE.
-                            return super.wrprotected(PteCodec.softwareOnly(word));
+                            // Hardware marks a PTE dirty by clearing PTE_RDONLY. Setting it again loses that mark.
+                            long withRdonly = PteCodec.softwareOnly(word);
+                            return super.wrprotected(withRdonly);
                         }
                     }),
             // fork write-protects only one PTE of a contpte block.
@@ -165,8 +173,9 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long withoutCopiedCont(long pte) {
-                            // softwareOnly drops the hardware's dirty state, which means that it sets PTE_RDONLY.
-                            return super.withoutCopiedCont(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
+                            // softwareOnly sets PTE_RDONLY, and leaves only the software dirty bit.
+                            long withRdonly = PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte;
+                            return super.withoutCopiedCont(withRdonly);
                         }
                     }),
             // Dirtying a contpte block leaves a stale read-only TLB entry.

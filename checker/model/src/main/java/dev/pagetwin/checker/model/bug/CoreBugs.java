@@ -78,6 +78,7 @@ final class CoreBugs {
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean needsCopy(int mm, int va) {
+                            // Only a shared VMA is left out. A VM_WIPEONFORK VMA should be left out too.
                             return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                         }
                     }),

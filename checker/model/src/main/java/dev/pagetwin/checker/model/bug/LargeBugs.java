@@ -58,8 +58,8 @@ final class LargeBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         public void rollBack(int slot, int saved) {
-                            // The correct loop erases the tags of the slots from slot + saved - 1 down to slot. This
-                            // loop stops at i == 0. With saved == 0 it starts at -1, and runs on into earlier slots.
+                            // The loop should erase the tags of the slots from slot + saved - 1 down to slot. Its bug
+                            // is "i != 0" for "i >= 0": if saved is 0, i starts at -1, and runs on into earlier slots.
                             for (int i = saved - 1; i != 0 && slot + i >= 0; i--) {
                                 swapInvalidatePage(slot + i);
                             }
@@ -128,8 +128,8 @@ final class LargeBugs {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
-                            boolean headsNewLargeFolio = k.frames.large(tail);
-                            if (headsNewLargeFolio && !k.frames.tagged(head)) {
+                            boolean isHeadOfNewLargeFolio = k.frames.large(tail);
+                            if (isHeadOfNewLargeFolio && !k.frames.tagged(head)) {
                                 k.frames.clearTagFlags(tail);
                             }
                         }

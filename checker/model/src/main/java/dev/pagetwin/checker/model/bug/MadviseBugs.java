@@ -97,7 +97,7 @@ final class MadviseBugs {
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
-                            // The correct method tests the mapcount of every page, also of a clean, uncached page.
+                            // The bug skips the mapcount test for a clean page outside the swap cache.
                             boolean checksMapcount = k.frames.inSwapCache(pfn) || k.frames.dirty(pfn);
                             return !checksMapcount || super.mappedOnce(pfn);
                         }
