@@ -200,7 +200,7 @@ final class ChainStatistics {
         if (effective.isEmpty()) {
             return List.of("no step took effect; allow more operations");
         }
-        return requirements.findGaps(wordForRun, presetOfEachRun, effective, stepsByDesign);
+        return requirements.describeUnmet(wordForRun, presetOfEachRun, effective, stepsByDesign);
     }
 
     /** The operations that have taken effect at least once. */

@@ -28,7 +28,7 @@ import net.jqwik.api.state.ActionChain.RunningState;
  * </ul>
  *
  * <p>{@link TestSetup} states the requirements before the runs. Afterwards, {@link ChainStatistics} passes its counts
- * to {@link #findGaps}.
+ * to {@link #describeUnmet}.
  */
 final class CoverageRequirements {
     private final Set<String> requiredPresets = new LinkedHashSet<>();
@@ -123,7 +123,7 @@ final class CoverageRequirements {
      * @param effectiveOperations the operations that have taken effect at least once
      * @param stepsByDesign what the steps on each design have covered, by the design's name
      */
-    List<String> findGaps(
+    List<String> describeUnmet(
             String wordForRun,
             List<String> presetOfEachRun,
             Set<String> effectiveOperations,

@@ -51,7 +51,7 @@ public abstract class FoldingPageTables extends PageTables {
      * qualifies.
      */
     protected void tryFold(int mm, int va, long pte) {
-        boolean mayCompleteBlock = isLastOfBlock(va) && isLastFrame(pte) && isFoldable(pte);
+        boolean mayCompleteBlock = isLastOfBlock(va) && mapsLastFrameOfBlock(pte) && isFoldable(pte);
         if (mayCompleteBlock && isOneFolio(mm, va, pte) && isUniform(mm, va, pte)) {
             convert(mm, va, pte, /* cont= */ true);
         }
@@ -68,7 +68,7 @@ public abstract class FoldingPageTables extends PageTables {
      * Whether the PTE maps the last frame of an aligned block of frames. A PTE that is not present has no frame to
      * test. The answer for it is true, and {@link #isFoldable} rejects it afterwards.
      */
-    protected boolean isLastFrame(long pte) {
+    protected boolean mapsLastFrameOfBlock(long pte) {
         return !PteCodec.isPresent(pte) || offsetInBlock(PteCodec.pfn(pte)) == blockSize - 1;
     }
 

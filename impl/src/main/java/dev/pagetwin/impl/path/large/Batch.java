@@ -174,7 +174,7 @@ public class Batch extends KernelPath {
         }
         // batchHint is the number of PTEs from an address to the end of its contpte block, or 1 outside a block.
         int length = k.mms.tables().batchHint(mm, va);
-        while (length < count && isAsDirty(k.mms.pte(mm, Ids.vpn(va + length)), first)) {
+        while (length < count && hasSameDirtyBit(k.mms.pte(mm, Ids.vpn(va + length)), first)) {
             length += k.mms.tables().batchHint(mm, Ids.vpn(va + length));
         }
         return Math.min(length, count);
@@ -193,7 +193,7 @@ public class Batch extends KernelPath {
      * Whether two PTEs have the same dirty bit ({@code FPB_RESPECT_DIRTY}). In a fork all PTEs of a batch must agree in
      * this bit, because the child's PTEs are all derived from the first PTE.
      */
-    protected boolean isAsDirty(long pte, long first) {
+    protected boolean hasSameDirtyBit(long pte, long first) {
         return PteCodec.isDirty(pte) == PteCodec.isDirty(first);
     }
 

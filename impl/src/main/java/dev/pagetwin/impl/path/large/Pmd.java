@@ -179,7 +179,7 @@ public class Pmd extends KernelPath implements PmdMappings {
             // If the PMD is dirty, mark the folio dirty.
             k.release.keepDirty(pte, PteCodec.pfn(pte));
             // The PMD held one reference, and each PTE now needs its own.
-            getMappings(PteCodec.pfn(pte), pages - 1);
+            takeReferences(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
             // ofPmd(pte, i) is the PTE, or the migration entry, for page i of the PMD.
@@ -188,7 +188,7 @@ public class Pmd extends KernelPath implements PmdMappings {
     }
 
     /** Takes {@code more} references on the folio, for the additional PTEs of a split PMD. */
-    protected void getMappings(@PfnNo int pfn, int more) {
+    protected void takeReferences(@PfnNo int pfn, int more) {
         for (int i = 0; i < more; i++) {
             k.frames.get(pfn);
         }

@@ -31,7 +31,7 @@ public class Swapoff extends KernelPath {
             return ResultCode.rejected(Rejection.SWAPOFF_RUNNING);
         }
         k.swap.setDeviceState(device, SwapDeviceState.IN_SWAPOFF);
-        drain();
+        drainSlotCache();
         return ResultCode.OK;
     }
 
@@ -39,7 +39,7 @@ public class Swapoff extends KernelPath {
      * {@code disable_swap_slots_cache_lock}: frees all slots in the swap slot cache, where unused slots wait to be
      * freed. This covers every device, not only the device that is being removed.
      */
-    protected void drain() {
+    protected void drainSlotCache() {
         for (int device = 0; device < k.geometry.devices(); device++) {
             // To save time, stop as soon as the cache has no more slots of this device.
             for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.anyInSlotCache(device); i++) {

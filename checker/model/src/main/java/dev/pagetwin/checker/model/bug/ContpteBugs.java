@@ -30,7 +30,7 @@ final class ContpteBugs {
             contpteBug("fold-ignores-pfn-alignment", "tiny-contpte-blocks", "ContpteBlockIsAligned")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected boolean isLastFrame(long pte) {
+                        protected boolean mapsLastFrameOfBlock(long pte) {
                             // This should check that the PTE maps the last frame of an aligned group.
                             return true;
                         }

@@ -54,7 +54,7 @@ final class CoreBugs {
             mteBug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed")
                     .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
-                        protected void drain() {}
+                        protected void drainSlotCache() {}
                     }),
             // fork copies a swap entry without raising the swap count.
             mteBug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")

@@ -45,7 +45,7 @@ final class HugeBugs {
             mteBug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
                     .replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
-                        protected void getMappings(int pfn, int more) {}
+                        protected void takeReferences(int pfn, int more) {}
                     }),
             // A write fault reuses a THP, although another process has swap entries for it.
             mteBug("large", "pmd-reuse-ignores-swap-entries", "swap+fork+thp", "OnlySharedPageIsCopied")

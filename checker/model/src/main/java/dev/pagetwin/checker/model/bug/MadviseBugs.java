@@ -64,7 +64,7 @@ final class MadviseBugs {
             mteBug("large", "batch-fork-takes-first-dirty-bit", "contpte+fork", AGREEMENT)
                     .replacing(Batch.class, k -> new Batch(k) {
                         @Override
-                        protected boolean isAsDirty(long pte, long first) {
+                        protected boolean hasSameDirtyBit(long pte, long first) {
                             // The correct method compares the dirty bits, so that a batch ends where they differ.
                             return true;
                         }

@@ -131,7 +131,7 @@ final class SaveBugs {
             mteBug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")
                     .replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
-                        protected void drain() {
+                        protected void drainSlotCache() {
                             for (int slot = 0; slot < k.geometry.slots(); slot++) {
                                 if (k.swap.inSlotCache(slot)) {
                                     k.swap.setFree(slot);
