@@ -53,7 +53,7 @@ final class ClassPathArchive {
         for (Path file : ClassFiles.filesIn(root, ".class")) {
             String name = root.relativize(file).toString().replace(File.separatorChar, '/');
             // Leave out pagetwin's own classes, which the workers already have.
-            if (!DesignClassLoader.isShared(name.replace('/', '.'))) {
+            if (!UnchangedClasses.isShared(name.replace('/', '.'))) {
                 archive.putNextEntry(new ZipEntry(prefix + name));
                 Files.copy(file, archive);
             }

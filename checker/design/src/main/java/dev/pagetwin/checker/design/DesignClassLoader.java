@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.design.guard.GuardWriter;
-import dev.pagetwin.checker.design.inspect.graph.Loggers;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.io.IOException;
@@ -17,39 +16,22 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The class loader of a user's design (the implementation under test) and of everything that the design uses. It can
- * insert two kinds of code into a class. <em>Probes</em> record which lines have run. <em>Guards</em>
- * ({@link GuardWriter}) stop endless loops and calls such as {@code System.exit}. What a class gets depends on its
- * group:
+ * The class loader of a user's design (the implementation under test) and of everything that the design uses. There are
+ * four groups of classes:
  *
  * <ul>
- *   <li>Shared classes, which belong to the JDK or to pagetwin, come unchanged from the parent loader.
+ *   <li>The design's own classes get <em>guards</em> ({@link GuardWriter}), which stop endless loops and calls such as
+ *       {@code System.exit}. They also get code that records which lines have run. Only these classes are defined by
+ *       this loader itself.
+ *   <li>The classes of the design's libraries get only the guards. {@link LibraryLoader} defines them.
  *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
- *   <li>The design's own classes ({@link OwnClassDetector}) are defined by this loader, with probes and guards. A
- *       failure report points only to source lines of these classes.
- *   <li>All other classes are libraries. The nested {@link LibraryLoader} defines them, with guards only.
+ *   <li>The JDK and pagetwin are shared with the parent loader, and so are unchanged too.
  * </ul>
  *
- * <p>When pagetwin runs from the command line, the design is on this loader's class path. In a JUnit test, it is on the
- * parent loader's class path. That makes no difference to the group of a class.
+ * <p>The group does not depend on which class path has the class. From the command line, the design is on this loader's
+ * class path. In a JUnit test, it is on the parent's.
  */
 final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loader {
-    /**
-     * The shared packages outside the JDK. pagetwin works with objects of these classes, so the design must use
-     * pagetwin's copies of them, even if its own class path has them too.
-     */
-    private static final List<String> SHARED_PACKAGES = List.of("dev.pagetwin.", "org.eclipse.collections.");
-
-    /** Assertion libraries, and the runtimes of coverage agents. */
-    private static final List<String> TEST_TOOL_PACKAGES = List.of(
-            "org.junit.",
-            "org.opentest4j.",
-            "org.assertj.",
-            "org.hamcrest.",
-            "net.jqwik.",
-            "org.jacoco.",
-            "com.intellij.rt.");
-
     static {
         // This loader and the LibraryLoader call each other. They lock per class name, since a lock per loader could
         // deadlock.
@@ -73,13 +55,14 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
     private final URLClassLoader toolLoader;
 
     private final LibraryLoader libraryLoader;
+    /** Tells the design's own classes from those of its libraries. */
     private final OwnClassDetector ownClasses;
 
     private final LineCoverage lineCoverage = new LineCoverage();
     private volatile boolean usesJars;
 
-    @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"
-    }) // "this" is used only as a ClassLoader, and that part is initialised
+    // "this" is used only as a ClassLoader, and that part is initialised.
+    @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"})
     DesignClassLoader(String designName, URL[] classpath, ClassLoader parent) {
         super(CodeOrigin.DESIGN_LOADER, classpath, parent);
         this.designName = designName;
@@ -118,19 +101,10 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         return usesJars;
     }
 
-    /** Whether the design must use pagetwin's copy of a class. */
-    static boolean isShared(String className) {
-        return SHARED_PACKAGES.stream().anyMatch(className::startsWith);
-    }
-
-    private static boolean isTool(String className) {
-        return Loggers.isInFramework(className) || TEST_TOOL_PACKAGES.stream().anyMatch(className::startsWith);
-    }
-
     /** The file of one of the design's own classes; null for any other class. */
     @Nullable
     URL ownClassFile(String name) {
-        if (isShared(name) || isTool(name)) {
+        if (UnchangedClasses.isShared(name) || UnchangedClasses.isTool(name)) {
             return null;
         }
         URL file = classFile(name);
@@ -156,14 +130,14 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
 
     /**
      * Loads a class as its group requires. Unlike an ordinary loader, this method does not ask the parent first, since
-     * the parent would return the design's classes without probes and guards.
+     * the parent would return the design's classes unchanged.
      *
      * @throws ClassNotFoundException if neither the design's class path nor the parent has the class
      * @throws ClassFormatError if the class file cannot be rewritten
      */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (isShared(name)) {
+        if (UnchangedClasses.isShared(name)) {
             return super.loadClass(name, resolve);
         }
         URL file = classFile(name);
@@ -174,7 +148,7 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
         if (!OwnClassDetector.isInDirectory(file)) {
             usesJars = true;
         }
-        return isTool(name) ? toolLoader.loadClass(name) : findClass(name);
+        return UnchangedClasses.isTool(name) ? toolLoader.loadClass(name) : findClass(name);
     }
 
     /**
@@ -224,47 +198,11 @@ final class DesignClassLoader extends URLClassLoader implements LineCoverage.Loa
      *
      * @param identityHashes receives each source line that may use an identity hash code
      */
-    private static byte[] addGuards(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
+    static byte[] addGuards(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
         try {
             return GuardWriter.rewrite(code, loader, identityHashes);
         } catch (RuntimeException e) {
             throw new ClassFormatError(name + ": " + e.getMessage());
-        }
-    }
-
-    /**
-     * Defines the classes of libraries. Because this is a separate loader, the name of a class's loader tells whether
-     * the class belongs to a library or to the design itself.
-     */
-    private static final class LibraryLoader extends ClassLoader {
-        static {
-            registerAsParallelCapable();
-        }
-
-        private final DesignClassLoader designLoader;
-
-        LibraryLoader(DesignClassLoader designLoader) {
-            super(CodeOrigin.LIBRARY_LOADER, designLoader);
-            this.designLoader = designLoader;
-        }
-
-        /**
-         * Leaves every request to the design's loader, which decides the class's group and does the locking.
-         *
-         * @throws ClassNotFoundException if the design's loader does not find the class
-         */
-        @Override
-        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            return designLoader.loadClass(name, resolve);
-        }
-
-        Class<?> define(String name, URL file) {
-            Class<?> alreadyDefined = findLoadedClass(name);
-            if (alreadyDefined != null) {
-                return alreadyDefined;
-            }
-            byte[] code = addGuards(name, readBytes(file), this, /* identityHashes= */ line -> {});
-            return defineClass(name, code, 0, code.length);
         }
     }
 }

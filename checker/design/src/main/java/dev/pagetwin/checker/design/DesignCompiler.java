@@ -57,7 +57,7 @@ final class DesignCompiler {
                     new StringWriter(), files, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design);
             String packageName = packageOf(parseTask);
             String className = qualifiedName(packageName, DesignSource.simpleNameOf(file));
-            if (DesignClassLoader.isShared(className)) {
+            if (UnchangedClasses.isShared(className)) {
                 throw new BadInput(file + ": found the package " + packageName
                         + ", whose classes come from pagetwin's jar; give the design a package of its own");
             }

@@ -38,10 +38,11 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     private static final String SUFFIX = ".java";
 
     /** The temporary directories that are not deleted yet. */
-    private static final Set<Path> TEMPORARY = ConcurrentHashMap.newKeySet();
+    private static final Set<Path> UNDELETED_DIRECTORIES = ConcurrentHashMap.newKeySet();
 
     static {
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> TEMPORARY.forEach(DesignSource::delete), "classes end"));
+        Runnable deleteAll = () -> UNDELETED_DIRECTORIES.forEach(DesignSource::delete);
+        Runtime.getRuntime().addShutdownHook(new Thread(deleteAll, "classes end"));
     }
 
     /** Whether the value of {@code --design} names a Java file, with or without parameters. */
@@ -128,7 +129,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     private static Path temporaryDirectory() {
         try {
             Path directory = Files.createTempDirectory("pagetwin-classes");
-            TEMPORARY.add(directory);
+            UNDELETED_DIRECTORIES.add(directory);
             return directory;
         } catch (IOException e) {
             throw Directories.cannotWrite(Path.of(System.getProperty("java.io.tmpdir")), e);
@@ -150,7 +151,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     private static void delete(Path directory) {
         try {
             Directories.delete(directory);
-            TEMPORARY.remove(directory);
+            UNDELETED_DIRECTORIES.remove(directory);
         } catch (IOException e) {
             System.err.println("pagetwin: " + directory + ": cannot be deleted, " + e.getMessage());
         }

@@ -64,7 +64,7 @@ final class DesignSourceTree extends ForwardingJavaFileManager<StandardJavaFileM
             return directory;
         }
         // pagetwin's own ("shared") packages always come from its jar, and never from the user's sources.
-        if (root == null || DesignClassLoader.isShared(packageName + ".")) {
+        if (root == null || UnchangedClasses.isShared(packageName + ".")) {
             return null;
         }
         return root.resolve(packageName.replace('.', '/'));

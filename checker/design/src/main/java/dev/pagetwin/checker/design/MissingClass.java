@@ -96,7 +96,7 @@ final class MissingClass {
         return files.stream()
                 .filter(file -> file.endsWith(".class"))
                 .map(file -> file.replaceFirst("\\.class$", "").replace('/', '.'))
-                .filter(name -> !DesignClassLoader.isShared(name))
+                .filter(name -> !UnchangedClasses.isShared(name))
                 .toList();
     }
 

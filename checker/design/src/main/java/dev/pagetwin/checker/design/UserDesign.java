@@ -4,9 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.design.inspect.Inspector;
-import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
 import dev.pagetwin.checker.design.lines.LineCoverage;
-import dev.pagetwin.checker.design.lines.StaticReads;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.code.DesignProbe;
@@ -40,18 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link TagStorageHooks} manages tag storage, which is the memory that holds the tags.
  * </ul>
  *
- * <p>The static methods load a design in three steps:
- *
- * <ol>
- *   <li>A new {@link DesignClassLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and
- *       measure line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
- *   <li>{@link DesignConstructors} finds the constructor for the parameters in a name such as {@code Pool(8,true)}.
- *   <li>The {@link Inspector} runs the design on a few sample workloads, to learn in which fields the design keeps
- *       saved tags. Later runs look for leaks in those fields.
- * </ol>
- *
- * <p>Each {@link #boot} then creates a new instance of the class, in a new kernel. The remaining methods answer the
- * checker's questions about the design, from its {@link DesignTraits} and from the inspector.
+ * <p>The static methods load a design through {@link UserDesignLoader}. Each {@link #boot} then creates a new instance
+ * of the class, in a new kernel. The remaining methods answer the checker's questions about the design.
  */
 public final class UserDesign implements Design {
     /** How many source lines {@link #exceptionForUnrepeatedFailure} names. */
@@ -65,48 +53,27 @@ public final class UserDesign implements Design {
     /** The constructor's arguments as text, such as {@code (8,true)}; empty if there are none. */
     private final String argumentText;
 
+    /** Which hooks the design has, and how they are configured. */
     private final DesignTraits traits;
+    /** Looks for leaks in the design's fields, and knows the design's own properties. */
     private final Inspector inspector;
+
     private final UserDesignBooter booter;
 
-    private UserDesign(
-            DesignRequest request, DesignClassLoader loader, DesignInstantiator instantiator, boolean runsWorkloads)
-            throws DesignException {
+    UserDesign(
+            DesignRequest request,
+            DesignClassLoader loader,
+            Class<? extends DesignHooks> type,
+            DesignTraits traits,
+            UserDesignBooter booter) {
         this.classpath = List.copyOf(request.classpath());
         this.source = request.source();
         this.loader = loader;
-        this.argumentText = instantiator.argumentText();
-        // No kernel uses this instance. It only tells which hooks the design has, and how they are configured.
-        DesignHooks sample = instantiator.newInstance();
-        this.type = sample.getClass();
-        this.traits = DesignTraits.read(sample, loader.lineCoverage());
-        this.inspector = new Inspector(
-                instantiator::newInstanceUnchecked,
-                loader.loadedClasses,
-                runsWorkloads,
-                traits.triesLocks(),
-                DesignLoadSteps.analyseLeakCheck(type, loader));
-        TestStaticsCheck staticsCheck = watchStaticFields(type, loader, request.testLoader());
-        staticsCheck.requireUnset();
-        this.booter = new UserDesignBooter(type.getSimpleName() + argumentText, instantiator, inspector, staticsCheck);
-        // The inspector's workloads have run some lines of the design, but without comparing the results with the
-        // specification. Those lines must not count as covered.
-        loader.lineCoverage().reset();
-    }
-
-    /**
-     * Creates a check that a JUnit test does not set a static field of the design. Setting such a field is a mistake:
-     * the test changes only its own copy of the class, while pagetwin runs a reloaded copy.
-     *
-     * @param testLoader the class loader of the JUnit test; null outside a test, where there is nothing to check
-     */
-    private static TestStaticsCheck watchStaticFields(
-            Class<?> type, DesignClassLoader loader, @Nullable ClassLoader testLoader) {
-        if (testLoader == null) {
-            return TestStaticsCheck.NONE;
-        }
-        StaticReads reads = StaticReads.search(type.getName(), loader::ownClassFile);
-        return TestStaticsCheck.learnDefaults(reads, testLoader, loader.newLoaderForSameDesign(), loader.loadedClasses);
+        this.type = type;
+        this.argumentText = booter.instantiator().argumentText();
+        this.traits = traits;
+        this.inspector = booter.inspector();
+        this.booter = booter;
     }
 
     /**
@@ -120,7 +87,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
         DesignRequest request = new DesignRequest(name, classpath, /* source= */ null, /* testLoader= */ null);
-        return load(request, /* runsWorkloads= */ true);
+        return UserDesignLoader.load(request, /* checksLeaks= */ true);
     }
 
     /**
@@ -130,7 +97,7 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #load(String, List)} does
      */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
-        return load(DesignRequest.forSource(source, parameters), /* runsWorkloads= */ true);
+        return UserDesignLoader.load(DesignRequest.forSource(source, parameters), /* checksLeaks= */ true);
     }
 
     /**
@@ -142,7 +109,7 @@ public final class UserDesign implements Design {
      * @throws BadInput if the test has set a static field that the design reads
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
-        return load(DesignRequest.forLoadedClass(type, parameters), /* runsWorkloads= */ true);
+        return UserDesignLoader.load(DesignRequest.forLoadedClass(type, parameters), /* checksLeaks= */ true);
     }
 
     /**
@@ -155,41 +122,27 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Loads a design without running the inspector's workloads. This is for {@link DebuggerReplay}, which replays a
-     * counterexample under a debugger. The workloads would hit the user's breakpoints before the replay has begun.
-     * Without the workloads, leaks in the design's fields go unnoticed. So do not use the result to decide PASS or
-     * FAIL.
+     * Loads a design for {@link DebuggerReplay}, which replays a counterexample under a debugger. Normally, loading
+     * runs the design many times to prepare the leak check. That would hit the user's breakpoints before the replay has
+     * begun, so this method leaves it out. Leaks in the design's fields then go unnoticed: do not use the result to
+     * decide PASS or FAIL.
      *
      * @param testLoader the class loader of the JUnit test that has already loaded the design; null outside a test
      * @throws DesignException as {@link #load} does
      */
     public static UserDesign loadWithoutLeakCheck(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
             throws DesignException {
-        return load(new DesignRequest(name, classpath, /* source= */ null, testLoader), /* runsWorkloads= */ false);
+        DesignRequest request = new DesignRequest(name, classpath, /* source= */ null, testLoader);
+        return UserDesignLoader.load(request, /* checksLeaks= */ false);
     }
 
     /**
-     * Like {@link #of(Class, List)}, but does not run the inspector's workloads.
+     * Like {@link #loadWithoutLeakCheck(String, List, ClassLoader)}, for a class that a JUnit test has already loaded.
      *
      * @throws DesignException as {@link #of(Class, List)} does
      */
     public static UserDesign loadWithoutLeakCheck(Class<?> type, List<?> parameters) throws DesignException {
-        return load(DesignRequest.forLoadedClass(type, parameters), /* runsWorkloads= */ false);
-    }
-
-    /** @param runsWorkloads whether the inspector runs its workloads, to learn where to look for leaks */
-    private static UserDesign load(DesignRequest request, boolean runsWorkloads) throws DesignException {
-        DesignClassLoader loader = request.newLoader();
-        Class<?> type = DesignLoadSteps.loadClass(request, loader);
-        try {
-            DesignLoadSteps.requireAllHooks(type);
-            DesignInstantiator instantiator = DesignConstructors.findMatching(type, request.name());
-            return new UserDesign(request, loader, instantiator, runsWorkloads);
-        } catch (DesignException | BadInput e) {
-            throw e;
-        } catch (Throwable e) {
-            throw DesignLoadSteps.explainLoadFailure(request.name(), e);
-        }
+        return UserDesignLoader.load(DesignRequest.forLoadedClass(type, parameters), /* checksLeaks= */ false);
     }
 
     /** The full name of the class with its parameters, as {@link #load} takes it. */
@@ -325,6 +278,7 @@ public final class UserDesign implements Design {
         return inspector.conditionsToReach();
     }
 
+    /** The notes to print with a PASS, such as where leaks were looked for. */
     @Override
     public List<String> notes() {
         return inspector.notes();
@@ -353,7 +307,7 @@ public final class UserDesign implements Design {
         return inspector.adviceForUntestedParts();
     }
 
-    /** The leaks that the inspector has already seen in its workloads. */
+    /** The leaks that have already shown up while the design was loaded and tried out. */
     @Override
     public List<String> knownBugs() {
         return inspector.knownLeaks();

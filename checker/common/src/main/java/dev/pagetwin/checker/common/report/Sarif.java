@@ -11,6 +11,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -85,17 +86,17 @@ public final class Sarif {
      */
     public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings = tests.stream().filter(Sarif::isFinding).toList();
-        Map<String, String> rules = standardRules();
+        Map<String, String> descriptionById = standardRules();
         // Add any other rule that a finding violates. Such a rule has no description, so its id serves as one.
-        findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
-        List<String> ids = List.copyOf(rules.keySet());
-        List<Rule> described =
-                ids.stream().map(id -> rule(id, rules.getOrDefault(id, ""))).toList();
+        findings.forEach(finding -> descriptionById.putIfAbsent(ruleId(finding), ruleId(finding)));
+        List<String> ids = List.copyOf(descriptionById.keySet());
+        List<Rule> rules = new ArrayList<>();
+        descriptionById.forEach((id, description) -> rules.add(rule(id, description)));
         List<Result> results = findings.stream()
                 .map(finding -> result(finding, ids.indexOf(ruleId(finding))))
                 .toList();
         Run run = new Run(
-                new Tool(new Driver("pagetwin", described)),
+                new Tool(new Driver("pagetwin", rules)),
                 new AutomationDetails(command.replace(' ', '/') + "/"),
                 "unicodeCodePoints",
                 results);

@@ -4,12 +4,19 @@ import dev.pagetwin.checker.common.text.Wrap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 
-/** Formats a table as plain text. A column is as wide as its widest cell, unless its cells must wrap to fit a line. */
+/**
+ * Formats a table as plain text. A column is as wide as its widest cell. If the table is then wider than a line, cells
+ * wrap at spaces. If it is still too wide, the columns on the right move to another table below, which repeats the
+ * first column.
+ */
 public final class Table {
     private static final String COLUMN_SEPARATOR = "  ";
     /** The indentation of continuation lines in the first column. */
     private static final String INDENT = "  ";
+
+    private static final String RIGHT_ALIGNED_MARKER = ">";
 
     private final List<String> headings;
     private final List<List<String>> rows = new ArrayList<>();
@@ -43,161 +50,154 @@ public final class Table {
         return cell instanceof Double d ? String.format(Locale.ROOT, "%,.1f", d) : cell.toString();
     }
 
-    /**
-     * Formats the table within {@value Wrap#WIDTH} characters. Cells wrap at spaces; columns that still do not fit move
-     * to another table below, which repeats the first column.
-     */
+    /** Formats the table in lines of at most {@value Wrap#WIDTH} characters. */
     public List<String> lines(Colours colours) {
         return lines(colours, Wrap.WIDTH);
     }
 
-    /** Like {@link #lines(Colours)}, but with lines of at most {@code lineWidth} characters. */
+    /** Formats the table in lines of at most {@code lineWidth} characters. */
     public List<String> lines(Colours colours, int lineWidth) {
         List<String> lines = new ArrayList<>();
-        // Each pass formats one part of the table: column 0, and the columns from nextColumn to endColumn - 1.
-        int nextColumn = 1;
-        do {
-            int endColumn = endOfColumnsThatFit(nextColumn, lineWidth);
-            // A width of 0 hides a column in this part of the table.
-            int[] widths = new int[headings.size()];
-            widths[0] = widestCell(0);
-            for (int column = nextColumn; column < endColumn; column++) {
-                widths[column] = widestCell(column);
-            }
-            narrowToFit(widths, lineWidth);
-            if (nextColumn > 1) {
+        for (List<Column> columns : splitIntoTablesThatFit(lineWidth)) {
+            narrowToFit(columns, lineWidth);
+            if (!lines.isEmpty()) {
                 lines.add("");
             }
-            formatRow(headings.stream().map(Table::withoutMarker).toList(), widths)
-                    .forEach(line -> lines.add(colours.strong(line)));
-            rows.forEach(row -> lines.addAll(formatRow(row, widths)));
-            nextColumn = endColumn;
-        } while (nextColumn < headings.size());
+            List<String> headingCells =
+                    headings.stream().map(Table::withoutMarker).toList();
+            formatRow(headingCells, columns).forEach(line -> lines.add(colours.strong(line)));
+            rows.forEach(row -> lines.addAll(formatRow(row, columns)));
+        }
         return lines;
     }
 
+    private static String withoutMarker(String heading) {
+        return heading.startsWith(RIGHT_ALIGNED_MARKER) ? heading.substring(1) : heading;
+    }
+
     /**
-     * Finds how many columns from {@code start} on fit beside the first column, if all cells are wrapped as tightly as
-     * possible. Returns the index after the last column that fits. One column is taken even if it does not fit.
+     * Returns the columns of each table to print. A table has column 0, and as many further columns as fit when all
+     * cells wrap as tightly as possible. It takes one further column even if that does not fit.
      */
-    private int endOfColumnsThatFit(int start, int lineWidth) {
-        int room = lineWidth - widestWord(0);
-        int end = start;
-        while (end < headings.size()) {
-            int needed = COLUMN_SEPARATOR.length() + widestWord(end);
-            if (end > start && needed > room) {
-                break;
+    private List<List<Column>> splitIntoTablesThatFit(int lineWidth) {
+        List<List<Column>> tables = new ArrayList<>();
+        List<Column> table = new ArrayList<>(List.of(newColumn(0)));
+        int minTableWidth = table.get(0).minWidth;
+        for (int index = 1; index < headings.size(); index++) {
+            Column column = newColumn(index);
+            int needed = COLUMN_SEPARATOR.length() + column.minWidth;
+            if (table.size() > 1 && minTableWidth + needed > lineWidth) {
+                tables.add(table);
+                table = new ArrayList<>(List.of(newColumn(0)));
+                minTableWidth = table.get(0).minWidth;
             }
-            room -= needed;
-            end++;
+            table.add(column);
+            minTableWidth += needed;
         }
-        return end;
+        tables.add(table);
+        return tables;
+    }
+
+    private Column newColumn(int index) {
+        String heading = headings.get(index);
+        List<String> cells = new ArrayList<>(List.of(withoutMarker(heading)));
+        rows.forEach(row -> cells.add(row.get(index)));
+        return new Column(index, heading.startsWith(RIGHT_ALIGNED_MARKER), cells);
     }
 
     /** Takes one character at a time from the widest column that can still wrap, until the table fits the line. */
-    private void narrowToFit(int[] widths, int lineWidth) {
-        int tableWidth = widths[0];
-        for (int column = 1; column < widths.length; column++) {
-            if (widths[column] > 0) {
-                tableWidth += COLUMN_SEPARATOR.length() + widths[column];
-            }
-        }
-        for (; tableWidth > lineWidth; tableWidth--) {
-            int widest = -1;
-            for (int column = 0; column < widths.length; column++) {
-                boolean canWrap = widths[column] > widestWord(column);
-                if (canWrap && (widest < 0 || widths[column] > widths[widest])) {
+    private static void narrowToFit(List<Column> columns, int lineWidth) {
+        int separatorsWidth = (columns.size() - 1) * COLUMN_SEPARATOR.length();
+        int cellsWidth = columns.stream().mapToInt(column -> column.width).sum();
+        for (int excess = cellsWidth + separatorsWidth - lineWidth; excess > 0; excess--) {
+            Column widest = null;
+            for (Column column : columns) {
+                if (column.width > column.minWidth && (widest == null || column.width > widest.width)) {
                     widest = column;
                 }
             }
-            if (widest < 0) {
+            if (widest == null) {
                 return;
             }
-            widths[widest]--;
+            widest.width--;
         }
     }
 
-    /** A heading without the {@code >} that marks a right-aligned column. */
-    private static String withoutMarker(String heading) {
-        return heading.startsWith(">") ? heading.substring(1) : heading;
-    }
-
-    /** Formats one row, omitting columns of width 0. A row takes several lines if a cell wraps. */
-    private List<String> formatRow(List<String> cells, int[] widths) {
-        List<List<String>> linesByColumn = new ArrayList<>();
-        for (int i = 0; i < widths.length; i++) {
-            boolean isHidden = widths[i] == 0;
-            String indent = i == 0 ? INDENT : "";
-            linesByColumn.add(isHidden ? List.of() : wrapCell(cells.get(i), widths[i], indent));
-        }
+    /** Formats the cells of a row that are in the given columns. A row takes several lines if a cell wraps. */
+    private static List<String> formatRow(List<String> row, List<Column> columns) {
+        List<List<String>> wrappedCells =
+                columns.stream().map(column -> column.wrap(row.get(column.index))).toList();
+        int height = wrappedCells.stream().mapToInt(List::size).max().orElse(0);
         List<String> lines = new ArrayList<>();
-        int height = linesByColumn.stream().mapToInt(List::size).max().orElse(0);
         for (int lineNumber = 0; lineNumber < height; lineNumber++) {
-            StringBuilder line = new StringBuilder();
-            for (int i = 0; i < widths.length; i++) {
-                List<String> cellLines = linesByColumn.get(i);
+            StringJoiner line = new StringJoiner(COLUMN_SEPARATOR);
+            for (int i = 0; i < columns.size(); i++) {
+                List<String> cellLines = wrappedCells.get(i);
                 String text = lineNumber < cellLines.size() ? cellLines.get(lineNumber) : "";
-                String padding = " ".repeat(widths[i] - text.length());
-                boolean isRightAligned = headings.get(i).startsWith(">");
-                if (i > 0 && widths[i] > 0) {
-                    line.append(COLUMN_SEPARATOR);
-                }
-                line.append(isRightAligned ? padding + text : text + padding);
+                line.add(columns.get(i).pad(text));
             }
             lines.add(line.toString().stripTrailing());
         }
         return lines;
     }
 
-    /** Wraps a cell at spaces. Each line after the first begins with {@code indent}. */
-    private static List<String> wrapCell(String cell, int width, String indent) {
-        if (cell.length() <= width) {
-            return List.of(cell);
+    /** The layout of one column. */
+    private static final class Column {
+        /** The position of the column's cell in each row. */
+        final int index;
+
+        final boolean isRightAligned;
+        /** What a wrapped cell's lines begin with, apart from its first line. */
+        final String indent;
+        /** The width that the longest word needs. */
+        final int minWidth;
+        /** Starts as the width of the widest cell, and may be narrowed down to {@link #minWidth}. */
+        int width;
+
+        Column(int index, boolean isRightAligned, List<String> cells) {
+            this.index = index;
+            this.isRightAligned = isRightAligned;
+            this.indent = index == 0 ? INDENT : "";
+            this.minWidth = widestWord(cells, indent);
+            this.width = cells.stream().mapToInt(String::length).reduce(1, Math::max);
         }
-        List<String> lines = new ArrayList<>();
-        StringBuilder line = new StringBuilder();
-        for (String word : cell.split(" ")) {
-            if (!line.isEmpty() && line.length() + 1 + word.length() > width) {
-                lines.add(line.toString());
-                line.setLength(0);
-                line.append(indent).append(word);
-            } else {
-                line.append(line.isEmpty() ? "" : " ").append(word);
+
+        private static int widestWord(List<String> cells, String indent) {
+            int widest = 1;
+            for (String cell : cells) {
+                String[] words = cell.split(" ");
+                for (int i = 0; i < words.length; i++) {
+                    // Any word but the first may start an indented line.
+                    int indentWidth = i == 0 ? 0 : indent.length();
+                    widest = Math.max(widest, indentWidth + words[i].length());
+                }
             }
+            return widest;
         }
-        lines.add(line.toString());
-        return lines;
-    }
 
-    /** The width at which no cell of a column has to wrap. */
-    private int widestCell(int column) {
-        int widest = 1;
-        for (String cell : headingAndCells(column)) {
-            widest = Math.max(widest, cell.length());
-        }
-        return widest;
-    }
-
-    /**
-     * The least width of a column, which is the length of its longest word. Column 0 indents the continuation lines of
-     * a cell. Any word but a cell's first may start such a line, so the indentation is added to its length.
-     */
-    private int widestWord(int column) {
-        int widest = 1;
-        for (String cell : headingAndCells(column)) {
-            String indent = "";
+        /** Breaks a cell at spaces into lines that fit the column. */
+        List<String> wrap(String cell) {
+            if (cell.length() <= width) {
+                return List.of(cell);
+            }
+            List<String> lines = new ArrayList<>();
+            StringBuilder line = new StringBuilder();
             for (String word : cell.split(" ")) {
-                widest = Math.max(widest, indent.length() + word.length());
-                indent = column == 0 ? INDENT : "";
+                if (!line.isEmpty() && line.length() + 1 + word.length() > width) {
+                    lines.add(line.toString());
+                    line.setLength(0);
+                    line.append(indent).append(word);
+                } else {
+                    line.append(line.isEmpty() ? "" : " ").append(word);
+                }
             }
+            lines.add(line.toString());
+            return lines;
         }
-        return widest;
-    }
 
-    private List<String> headingAndCells(int column) {
-        List<String> cells = new ArrayList<>();
-        cells.add(withoutMarker(headings.get(column)));
-        rows.forEach(row -> cells.add(row.get(column)));
-        return cells;
+        String pad(String text) {
+            String padding = " ".repeat(width - text.length());
+            return isRightAligned ? padding + text : text + padding;
+        }
     }
 }

@@ -54,7 +54,7 @@ public record TestResult(
     /** One step of a {@link Location}'s trace. {@code line} is the line of that location's file that holds the step. */
     public record Step(int line, String text) {}
 
-    /** A result whose signature is its name and message. */
+    /** A result whose signature and title are both "name: message", and which has none of the optional parts. */
     public static TestResult of(String name, Verdict verdict, String message) {
         String signature = name + ": " + message;
         return new TestResult(

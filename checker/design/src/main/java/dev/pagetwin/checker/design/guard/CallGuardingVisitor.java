@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.design.guard;
 
-import java.lang.invoke.CallSite;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.objectweb.asm.Handle;
@@ -13,39 +9,20 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * An ASM visitor that rewrites one method of a user's design (the implementation under test). {@link GuardWriter}
- * creates such a visitor for each method of a class. The visitor handles three dangerous uses of the JDK:
+ * An ASM visitor that rewrites one method of a user's design (the implementation under test), so that its dangerous
+ * uses of the JDK are noticed:
  *
  * <ul>
  *   <li>A call such as {@code System.exit} is redirected to a <em>guard</em> ({@link CallGuard}), which is code that
  *       runs in place of the JDK's method.
- *   <li>Before {@code new Random()}, {@code System.in} and the like, a <em>refusal</em> is inserted: a call that ends
- *       the test with a message.
+ *   <li>Before {@code new Random()}, {@code System.in} and the like, a call of {@link CallGuards#refuse} is inserted,
+ *       which ends the test with a message.
  *   <li>A call that may return an identity hash code is left unchanged, but its line is recorded.
  * </ul>
  */
 final class CallGuardingVisitor extends MethodVisitor {
     private static final String CALL_GUARDS_CLASS = Type.getInternalName(CallGuards.class);
 
-    /**
-     * The bootstrap method {@link CallGuards#link}. A guarded call becomes an {@code invokedynamic} instruction, and
-     * the JVM calls this method to connect the instruction to its guard. The last three parameters are the original
-     * method, the index of the guard, and the source location of the call.
-     */
-    private static final Handle LINK = new Handle(
-            Opcodes.H_INVOKESTATIC,
-            CALL_GUARDS_CLASS,
-            "link",
-            MethodType.methodType(
-                            CallSite.class,
-                            MethodHandles.Lookup.class,
-                            String.class,
-                            MethodType.class,
-                            MethodHandle.class,
-                            int.class,
-                            String.class)
-                    .toMethodDescriptorString(),
-            /* isInterface= */ false);
 
     /**
      * The methods that may return an identity hash code. Such a code differs from run to run. The calls are allowed,
@@ -54,19 +31,19 @@ final class CallGuardingVisitor extends MethodVisitor {
     private static final Set<String> IDENTITY_HASHES =
             Set.of("java/lang/System.identityHashCode", "java/lang/Object.hashCode");
 
-    /** The index of the method to call among the bootstrap arguments of {@code LambdaMetafactory}. */
-    private static final int LAMBDA_BODY = 1;
+    /** The index of the referenced method among the bootstrap arguments of a method reference. */
+    private static final int REFERENCED_METHOD = 1;
 
     /** The rewriter of the class that this method belongs to. */
-    private final GuardWriter classWriter;
+    private final GuardWriter enclosingClass;
 
     private final String methodName;
     /** The source line of the instruction that is being visited. */
     private int line;
 
-    CallGuardingVisitor(MethodVisitor next, GuardWriter classWriter, String methodName) {
+    CallGuardingVisitor(MethodVisitor next, GuardWriter enclosingClass, String methodName) {
         super(Opcodes.ASM9, next);
-        this.classWriter = classWriter;
+        this.enclosingClass = enclosingClass;
         this.methodName = methodName;
     }
 
@@ -86,30 +63,32 @@ final class CallGuardingVisitor extends MethodVisitor {
 
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-        Handle method = new Handle(AsmHandles.handleKind(opcode), owner, name, descriptor, isInterface);
-        OptionalInt guardIndex = classWriter.findGuard(method);
-        if (guardIndex.isPresent() && !isClockReadInLibraryInitialiser(method)) {
-            // Replace the call with an invokedynamic, whose first parameter is the receiver, if there is one. The JVM
-            // passes the three arguments after LINK to that bootstrap method.
-            super.visitInvokeDynamicInsn(
-                    name,
-                    AsmHandles.staticDescriptor(method, Type.getObjectType(owner)),
-                    LINK,
-                    method,
-                    guardIndex.getAsInt(),
-                    classWriter.locationOf(line));
+        Handle callee = new Handle(AsmHandles.handleKind(opcode), owner, name, descriptor, isInterface);
+        OptionalInt guardIndex = enclosingClass.findGuard(callee);
+        if (guardIndex.isPresent() && !isClockReadInLibraryInitialiser(callee)) {
+            emitGuardedCall(callee, guardIndex.getAsInt());
             return;
         }
-        // The message is null unless the method is a nondeterministic constructor.
-        String refusalMessage = NondeterminismGuards.messageForConstructor(method);
-        if (refusalMessage != null) {
-            emitRefusal(refusalMessage);
+        String forbiddenConstructorMessage = NondeterminismGuards.messageForConstructor(callee);
+        if (forbiddenConstructorMessage != null) {
+            emitRefusal(forbiddenConstructorMessage);
         } else if (IDENTITY_HASHES.contains(owner + "." + name)) {
-            classWriter.reportIdentityHash(line);
+            enclosingClass.reportIdentityHash(line);
         } else if (owner.equals("java/lang/reflect/Method") && name.equals("invoke")) {
             emitCheckOfReflectiveCall();
         }
         super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+    }
+
+    /**
+     * Emits an {@code invokedynamic} instruction in place of a call. When it first runs, the JVM passes the last three
+     * arguments below to {@link CallGuards#link}, which connects the instruction to the guard.
+     */
+    private void emitGuardedCall(Handle callee, int guardIndex) {
+        // An invokedynamic has no receiver, so the callee's receiver becomes the first parameter.
+        String descriptor = AsmHandles.staticDescriptor(callee, Type.getObjectType(callee.getOwner()));
+        String sourceLine = enclosingClass.locationOf(line);
+        super.visitInvokeDynamicInsn(callee.getName(), descriptor, CallGuards.LINK, callee, guardIndex, sourceLine);
     }
 
     /**
@@ -130,11 +109,11 @@ final class CallGuardingVisitor extends MethodVisitor {
      * Whether a library's static initialiser reads the clock, as Guava does to salt a hash function. That is
      * allowed, since the value stays constant afterwards.
      */
-    private boolean isClockReadInLibraryInitialiser(Handle method) {
-        return classWriter.isInLibrary()
+    private boolean isClockReadInLibraryInitialiser(Handle callee) {
+        return enclosingClass.isInLibrary()
                 && methodName.equals("<clinit>")
-                && method.getOwner().equals("java/lang/System")
-                && method.getName().matches("nanoTime|currentTimeMillis");
+                && callee.getOwner().equals("java/lang/System")
+                && callee.getName().matches("nanoTime|currentTimeMillis");
     }
 
     /** Emits the call {@code CallGuards.refuse(message)}, which throws when it is reached. */
@@ -149,27 +128,28 @@ final class CallGuardingVisitor extends MethodVisitor {
     }
 
     /**
-     * Handles method references. {@code Math::random} contains no call instruction that could be guarded. So a
-     * reference to a guarded or refused method is turned into a lambda, {@code () -> Math.random()}, whose call is
-     * then rewritten like any other call.
+     * Handles method references. {@code Math::random} contains no call instruction that could be rewritten. So a
+     * reference to a dangerous method is turned into a lambda, {@code () -> Math.random()}, whose call is then
+     * rewritten like any other call.
      */
     @Override
-    public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... constants) {
-        Object[] newConstants = constants.clone();
-        if (bootstrap.getOwner().equals("java/lang/invoke/LambdaMetafactory")
-                && constants[LAMBDA_BODY] instanceof Handle method
-                && isGuardedOrRefused(method)) {
-            Type[] captured = Type.getArgumentTypes(descriptor);
-            // A bound reference, such as myLock::unlock, captures its receiver. The receiver's type is then
-            // captured[0].
-            Type receiver = captured.length > 0 ? captured[0] : Type.getObjectType(method.getOwner());
-            String lambdaDescriptor = AsmHandles.staticDescriptor(method, receiver);
-            newConstants[LAMBDA_BODY] = classWriter.addLambda(method, lambdaDescriptor, methodName, line);
+    public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
+        Object[] newArguments = arguments.clone();
+        boolean createsLambda = bootstrap.getOwner().equals("java/lang/invoke/LambdaMetafactory");
+        if (createsLambda && arguments[REFERENCED_METHOD] instanceof Handle callee && isDangerous(callee)) {
+            newArguments[REFERENCED_METHOD] = addLambdaThatCalls(callee, Type.getArgumentTypes(descriptor));
         }
-        super.visitInvokeDynamicInsn(name, descriptor, bootstrap, newConstants);
+        super.visitInvokeDynamicInsn(name, descriptor, bootstrap, newArguments);
     }
 
-    private boolean isGuardedOrRefused(Handle method) {
-        return classWriter.findGuard(method).isPresent() || NondeterminismGuards.messageForConstructor(method) != null;
+    private boolean isDangerous(Handle callee) {
+        return enclosingClass.findGuard(callee).isPresent()
+                || NondeterminismGuards.messageForConstructor(callee) != null;
+    }
+
+    private Handle addLambdaThatCalls(Handle callee, Type[] capturedTypes) {
+        // myLock::unlock captures its receiver. Lock::unlock captures nothing.
+        Type receiver = capturedTypes.length > 0 ? capturedTypes[0] : Type.getObjectType(callee.getOwner());
+        return enclosingClass.addLambda(callee, AsmHandles.staticDescriptor(callee, receiver), methodName, line);
     }
 }

@@ -12,6 +12,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.objectweb.asm.Handle;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
 
 /**
  * The run-time side of the guards, which keep a user's design (the implementation under test) from ending the process,
@@ -32,6 +35,22 @@ public final class CallGuards {
                     EXITS, LockGuards.GUARDS, WaitGuards.GUARDS, NondeterminismGuards.GUARDS)
             .flatMap(List::stream)
             .toList();
+
+    /** The method {@link #link}, as rewritten bytecode refers to it. */
+    static final Handle LINK = new Handle(
+            Opcodes.H_INVOKESTATIC,
+            Type.getInternalName(CallGuards.class),
+            "link",
+            MethodType.methodType(
+                            CallSite.class,
+                            MethodHandles.Lookup.class,
+                            String.class,
+                            MethodType.class,
+                            MethodHandle.class,
+                            int.class,
+                            String.class)
+                    .toMethodDescriptorString(),
+            /* isInterface= */ false);
 
     private CallGuards() {}
 

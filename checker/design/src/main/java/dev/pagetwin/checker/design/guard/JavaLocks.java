@@ -30,8 +30,7 @@ public final class JavaLocks implements StepGuard {
     private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
 
     private final LockRules rules;
-    /** Maps the read half and the write half of a read-write lock to the same object, and any other lock to itself. */
-    private final UnaryOperator<Object> wholeLock;
+    private final UnaryOperator<Object> identityOfLock;
 
     /**
      * A lock, compared by identity.
@@ -40,6 +39,16 @@ public final class JavaLocks implements StepGuard {
      *     {@code object.lock()} takes. One object can have both
      */
     public record Key(Object object, boolean monitor) {
+        /** The key of the lock that {@code object.lock()} takes. */
+        public static Key explicit(Object object) {
+            return new Key(object, /* monitor= */ false);
+        }
+
+        /** The key of the lock that {@code synchronized (object)} takes. */
+        public static Key monitorOf(Object object) {
+            return new Key(object, /* monitor= */ true);
+        }
+
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Key key && key.object == object && key.monitor == monitor;
@@ -53,11 +62,12 @@ public final class JavaLocks implements StepGuard {
 
     /**
      * @param names gives the name of a lock for error messages
-     * @param wholeLock see {@link #wholeLock}
+     * @param identityOfLock maps the read half and the write half of a read-write lock to the same object, and any
+     *     other lock to itself
      */
-    public JavaLocks(Function<Key, String> names, UnaryOperator<Object> wholeLock) {
+    public JavaLocks(Function<Key, String> names, UnaryOperator<Object> identityOfLock) {
         this.rules = new LockRules(taken -> names.apply((Key) taken.lock()) + " at " + taken.place());
-        this.wholeLock = wholeLock;
+        this.identityOfLock = identityOfLock;
     }
 
     public LockRules rules() {
@@ -67,9 +77,8 @@ public final class JavaLocks implements StepGuard {
     /**
      * Runs a step, tracks the locks that this thread takes during it, and returns the step's result.
      *
-     * @throws LockRules.Violation if a lock is still held afterwards. {@link #hookReturns} usually catches that
-     *     earlier, but only in hooks that the user wrote. A hook inherited from pagetwin's base class may call a method
-     *     of the user that leaves a lock held
+     * @throws LockRules.Violation if a lock is still held afterwards. This covers the hooks that the design inherits
+     *     from pagetwin, which do not call {@link #hookReturns}
      */
     @Override
     public long runGuarded(LongSupplier step) {
@@ -89,6 +98,10 @@ public final class JavaLocks implements StepGuard {
     /** Forgets the monitors that this thread no longer holds. Asking the JVM also covers an exit by an exception. */
     private void dropExitedMonitors() {
         rules.releaseIf(taken -> taken.lock() instanceof Key key && key.monitor() && !Thread.holdsLock(key.object()));
+    }
+
+    private Key keyOfExplicitLock(Object lock) {
+        return Key.explicit(identityOfLock.apply(lock));
     }
 
     private void acquire(LockAcquisition taken, boolean waits) {
@@ -112,7 +125,7 @@ public final class JavaLocks implements StepGuard {
             return false;
         }
         locks.dropExitedMonitors();
-        Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
+        Key key = locks.keyOfExplicitLock(lock);
         return locks.rules.isBusy(new LockAcquisition(key, place, /* shared= */ false));
     }
 
@@ -125,7 +138,7 @@ public final class JavaLocks implements StepGuard {
     public static void reportLocked(Object lock, String place, boolean shared, boolean waits) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
-            Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
+            Key key = locks.keyOfExplicitLock(lock);
             boolean isForReading = shared || lock instanceof ReentrantReadWriteLock.ReadLock;
             locks.acquire(new LockAcquisition(key, place, isForReading), waits);
         }
@@ -136,7 +149,7 @@ public final class JavaLocks implements StepGuard {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
             locks.dropExitedMonitors();
-            locks.rules.release(new Key(locks.wholeLock.apply(lock), /* monitor= */ false));
+            locks.rules.release(locks.keyOfExplicitLock(lock));
         }
     }
 
@@ -144,7 +157,7 @@ public final class JavaLocks implements StepGuard {
     public static void entersMonitor(@Nullable Object object, String place) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null && object != null) {
-            Key key = new Key(object, /* monitor= */ true);
+            Key key = Key.monitorOf(object);
             locks.dropExitedMonitors();
             // Monitors are reentrant, so only the first entry counts.
             if (!locks.rules.holds(key)) {
@@ -154,18 +167,21 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * Called before a hook returns. Checks that no explicit lock is held. Monitors do not matter, since the JVM
-     * releases them. If the design has called its own hook, there is no check, since the calling method may still hold
-     * a lock.
+     * Called before a hook returns. Checks that no explicit lock is held.
      *
-     * @throws RuntimeException if the kernel has called the method, and a lock is held
+     * @throws RuntimeException if the kernel has called the hook, and a lock is held
      */
     public static void hookReturns() {
         JavaLocks locks = IN_STEP.get();
-        if (locks == null || !locks.rules.holdsAny(JavaLocks::isExplicit) || isCalledByDesign()) {
+        if (locks == null || !locks.rules.holdsAny(JavaLocks::isExplicit)) {
+            return;
+        }
+        if (isCalledByDesign()) {
+            // The design has called its own hook, and the calling method may still release the lock.
             return;
         }
         try {
+            // The JVM releases the monitors, so the message must not name one.
             locks.rules.releaseIf(taken -> !isExplicit(taken));
             locks.rules.requireNoneHeld();
         } catch (LockRules.Violation violation) {

@@ -32,10 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>With a timeout, it times out at once. A sleep likewise returns at once.
  * </ul>
  *
- * <p>In the tables below, each guard has a type and a regular expression for its methods. The expression matches either
- * a method's name, or its name followed by the JVM descriptors of its parameters. In a descriptor, {@code I} is an int,
- * and {@code J} is a long, which here is always a timeout. For example, {@code tryAcquire\(I?J.*} matches
- * {@code tryAcquire} with a timeout, with or without a number of permits before it.
+ * <p>In the tables below, each guard has a type and a regular expression for its methods. The expression matches a
+ * method's name. If only the overloads with a timeout can block, a suffix such as {@link #TIMEOUT_FIRST} selects them.
  */
 final class WaitGuards {
     /** A longer wait counts as endless, as it does for the kernel's hung task detector. */
@@ -47,12 +45,17 @@ final class WaitGuards {
      */
     private static final int WAIT_COST = 100;
 
-    /** Semaphores, latches and barriers. {@code intArgumentOrOne()} is the call's number of permits, or its phase. */
+    // Suffixes that match a method's parameters as the JVM writes them, where I is an int and J is a long.
+    private static final String TIMEOUT_FIRST = "\\(J.*";
+    private static final String OPTIONAL_PERMITS_THEN_TIMEOUT = "\\(I?J.*";
+    private static final String TIMEOUT_ANYWHERE = ".*TimeUnit.*";
+
+    /** Semaphores, latches and barriers. */
     private static final List<CallGuard> SYNCHRONIZERS = List.of(
             blocksUnless(
                     Semaphore.class,
-                    "acquire.*|tryAcquire\\(I?J.*",
-                    (semaphore, call) -> semaphore.availablePermits() >= call.intArgumentOrOne()),
+                    "acquire.*|tryAcquire" + OPTIONAL_PERMITS_THEN_TIMEOUT,
+                    WaitGuards::hasEnoughPermits),
             new CallGuard(
                     AbstractQueuedSynchronizer.class,
                     "acquire(Shared)?(Interruptibly)?",
@@ -61,22 +64,21 @@ final class WaitGuards {
             blocksUnless(
                     CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
             blocksUnless(Phaser.class, "arriveAndAwaitAdvance", (phaser, call) -> phaser.getUnarrivedParties() <= 1),
-            blocksUnless(
-                    Phaser.class,
-                    "awaitAdvance.*",
-                    (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.intArgumentOrOne()));
+            blocksUnless(Phaser.class, "awaitAdvance.*", WaitGuards::hasAdvanced));
 
     private static final List<CallGuard> QUEUES_AND_FUTURES = List.of(
-            blocksUnless(BlockingQueue.class, "take.*|poll\\w*\\(J.*", (queue, call) -> !queue.isEmpty()),
+            blocksUnless(BlockingQueue.class, "take.*|poll\\w*" + TIMEOUT_FIRST, (queue, call) -> !queue.isEmpty()),
             blocksUnless(
-                    BlockingQueue.class, "put.*|offer.*TimeUnit.*", (queue, call) -> queue.remainingCapacity() > 0),
+                    BlockingQueue.class,
+                    "put.*|offer" + TIMEOUT_ANYWHERE,
+                    (queue, call) -> queue.remainingCapacity() > 0),
             blocksUnless(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
             blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()));
 
     /** The methods that wait for another thread to act. A design has no other thread, so they always block. */
     private static final List<CallGuard> ALWAYS_BLOCKING = List.of(
-            new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", WaitGuards::hangOrTimeOut),
-            new CallGuard(CompletionService.class, "take|poll\\(J.*", WaitGuards::hangOrTimeOut),
+            new CallGuard(TransferQueue.class, "transfer|tryTransfer" + TIMEOUT_ANYWHERE, WaitGuards::hangOrTimeOut),
+            new CallGuard(CompletionService.class, "take|poll" + TIMEOUT_FIRST, WaitGuards::hangOrTimeOut),
             new CallGuard(Exchanger.class, "exchange", WaitGuards::hangOrTimeOut),
             new CallGuard(Condition.class, "await|awaitUninterruptibly|awaitUntil", WaitGuards::hangOrTimeOut),
             new CallGuard(LockSupport.class, "park|parkUntil", WaitGuards::hangOrTimeOut));
@@ -112,6 +114,16 @@ final class WaitGuards {
                 type,
                 methods,
                 call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : hangOrTimeOut(call));
+    }
+
+    private static boolean hasEnoughPermits(Semaphore semaphore, GuardedCall call) {
+        int wantedPermits = call.intArgumentOrOne();
+        return semaphore.availablePermits() >= wantedPermits;
+    }
+
+    private static boolean hasAdvanced(Phaser phaser, GuardedCall call) {
+        int awaitedPhase = call.intArgumentOrOne();
+        return phaser.isTerminated() || phaser.getPhase() != awaitedPhase;
     }
 
     /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */
@@ -174,9 +186,10 @@ final class WaitGuards {
      */
     private static @Nullable Object acquireUsersSynchronizer(GuardedCall call) throws Throwable {
         AbstractQueuedSynchronizer synchronizer = (AbstractQueuedSynchronizer) call.receiver();
+        int amount = call.intArgumentOrOne();
         boolean acquired = call.method().getName().contains("Shared")
-                ? synchronizer.tryAcquireSharedNanos(call.intArgumentOrOne(), /* nanosTimeout= */ 0)
-                : synchronizer.tryAcquireNanos(call.intArgumentOrOne(), /* nanosTimeout= */ 0);
+                ? synchronizer.tryAcquireSharedNanos(amount, /* nanosTimeout= */ 0)
+                : synchronizer.tryAcquireNanos(amount, /* nanosTimeout= */ 0);
         // The guarded methods are void, so success returns null.
         return acquired ? null : hangOrTimeOut(call);
     }

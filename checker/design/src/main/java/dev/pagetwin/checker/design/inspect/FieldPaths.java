@@ -10,9 +10,10 @@ import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -65,59 +66,78 @@ final class FieldPaths {
 
     private record ObjectAtPath(Path path, Object object) {}
 
-    private FieldPaths() {}
+    private final Object design;
 
-    /** Visits each reference below a field, outermost first. The visitor returns whether to look inside the object. */
-    static void walk(Object design, Field field, BiPredicate<Path, Object> visitor) {
-        Set<Object> seen = ObjectGraph.identitySet();
-        Deque<ObjectAtPath> queue = new ArrayDeque<>();
-        BiConsumer<Path, @Nullable Object> enqueue = (path, object) -> {
-            if (object != null && !ObjectGraph.isOutsideDesignState(object, design)) {
-                queue.add(new ObjectAtPath(path, object));
-            }
-        };
-        enqueue.accept(Path.ofField(field.getName()), ReflectedClasses.read(field, design));
-        while (!queue.isEmpty()) {
-            ObjectAtPath next = queue.remove();
-            if (visitor.test(next.path(), next.object()) && seen.add(next.object())) {
-                boolean isTooLong = next.path().text().length() > MAX_PATH;
-                Path path = isTooLong ? Path.ofField(field.getName() + "...#" + seen.size()) : next.path();
-                forEachPart(path, next.object(), enqueue);
-            }
-        }
-    }
+    /** The objects that the walk has found, but not yet visited. */
+    private final Deque<ObjectAtPath> queue = new ArrayDeque<>();
 
-    /** Visits the parts of an object, each with its own path. */
-    private static void forEachPart(Path path, Object object, BiConsumer<Path, @Nullable Object> visitor) {
-        if (ObjectText.isDescribedByFields(object)) {
-            ReflectedClasses.fields(object.getClass())
-                    .forEach(field -> visitor.accept(path.field(field.getName()), ReflectedClasses.read(field, object)));
-        } else if (isTable(object)) {
-            for (TableEntry entry : TableEntry.entriesOf(object)) {
-                // The entry of a set has only a key.
-                visitor.accept(path.entry(entry), entry.value() == null ? entry.key() : entry.value());
-            }
-            // A subclass of a table may have fields of its own.
-            DirectReferences.userFieldsOfContainer(object)
-                    .forEach(field -> visitor.accept(path.field(field.getName()), ReflectedClasses.read(field, object)));
-        } else if (object instanceof BitSet bits) {
-            bits.stream().forEach(bit -> visitor.accept(path.setMember(bit), bit));
-        } else {
-            // An array of one element, since the lambda cannot assign a local variable.
-            int[] nextIndex = {0};
-            DirectReferences.forEach(object, (label, child) -> {
-                if (label.equals("element")) {
-                    visitor.accept(path.element(nextIndex[0]++), child);
-                } else {
-                    visitor.accept(path.field(label), child);
-                }
-            });
-        }
+    private FieldPaths(Object design) {
+        this.design = design;
     }
 
     /**
-     * Whether the object is a table: a library's map or set. Its parts are its entries, and not its internal fields.
+     * Visits the objects that a field of the design leads to, breadth first. An object with several paths is visited
+     * once for each, but its parts are visited only once.
+     *
+     * @param visitor returns whether to visit the object's parts too
      */
+    static void walk(Object design, Field field, BiPredicate<Path, Object> visitor) {
+        new FieldPaths(design).walkFrom(field, visitor);
+    }
+
+    private void walkFrom(Field field, BiPredicate<Path, Object> visitor) {
+        Set<Object> opened = ObjectGraph.identitySet();
+        enqueue(Path.ofField(field.getName()), ReflectedClasses.read(field, design));
+        while (!queue.isEmpty()) {
+            ObjectAtPath next = queue.remove();
+            boolean wantsParts = visitor.test(next.path(), next.object());
+            if (wantsParts && opened.add(next.object())) {
+                boolean isTooLong = next.path().text().length() > MAX_PATH;
+                Path path = isTooLong ? Path.ofField(field.getName() + "...#" + opened.size()) : next.path();
+                enqueueParts(path, next.object());
+            }
+        }
+    }
+
+    private void enqueueParts(Path path, Object object) {
+        if (ObjectText.isDescribedByFields(object)) {
+            enqueueFields(path, object, ReflectedClasses.fields(object.getClass()));
+        } else if (isTable(object)) {
+            for (TableEntry entry : TableEntry.entriesOf(object)) {
+                // The entry of a set has only a key.
+                enqueue(path.entry(entry), entry.value() == null ? entry.key() : entry.value());
+            }
+            // The user's subclass of a map or set may have fields of its own.
+            enqueueFields(path, object, DirectReferences.userFieldsOfContainer(object));
+        } else if (object instanceof BitSet bits) {
+            bits.stream().forEach(bit -> enqueue(path.setMember(bit), bit));
+        } else {
+            enqueueContents(path, object);
+        }
+    }
+
+    private void enqueueFields(Path path, Object object, List<Field> fields) {
+        for (Field field : fields) {
+            enqueue(path.field(field.getName()), ReflectedClasses.read(field, object));
+        }
+    }
+
+    /** Enqueues the elements of a list or an array, or the value in a wrapper such as an {@code AtomicReference}. */
+    private void enqueueContents(Path path, Object container) {
+        AtomicInteger nextIndex = new AtomicInteger();
+        DirectReferences.forEach(container, (label, child) -> {
+            boolean isElement = label.equals("element");
+            enqueue(isElement ? path.element(nextIndex.getAndIncrement()) : path.field(label), child);
+        });
+    }
+
+    private void enqueue(Path path, @Nullable Object object) {
+        if (object != null && !ObjectGraph.isOutsideDesignState(object, design)) {
+            queue.add(new ObjectAtPath(path, object));
+        }
+    }
+
+    /** Whether the object is a map or set of the JDK or of a library. Its parts are its entries, not its fields. */
     static boolean isTable(Object object) {
         return !ObjectText.isDescribedByFields(object)
                 && (object instanceof Map || object instanceof Set || EclipseTable.forClass(object.getClass()) != null);

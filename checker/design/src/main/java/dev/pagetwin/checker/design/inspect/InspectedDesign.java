@@ -15,6 +15,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.Machine;
+import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -52,11 +53,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     /** The kernel's objects to which the design may refer. They are not copied with the design. */
     private final List<Object> services;
 
-    /**
-     * The objects whose state is saved and checked. The first is the design. If the design has no hooks for saving
-     * tags, the kernel uses pagetwin's built-in hooks for that, and the second object is those hooks.
-     */
-    private final List<DesignHooks> statefulHooks;
+    /** The design, followed by pagetwin's built-in hooks for saving tags if the design has none of its own. */
+    private final List<DesignHooks> designAndTagHooks;
 
     /** Tracks the design's Java locks, and the order in which they were taken. */
     private final DesignLocks locks;
@@ -76,8 +74,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         this.kernel = kernel;
         this.design = design;
         this.services = services;
-        boolean savesTags = design instanceof ArchHooks;
-        this.statefulHooks = savesTags ? List.of(design) : List.of(design, kernel.designState());
+        this.designAndTagHooks = design instanceof ArchHooks ? List.of(design) : List.of(design, kernel.designState());
         this.locks = new DesignLocks(design, analysis.userClasses());
     }
 
@@ -101,8 +98,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         if (reachable.containsAll(buffers)) {
             return false;
         }
-        boolean mayNeedBuffers = kernel.tagAccess().buffers().mayNeedSavedTags();
-        boolean mayBeHidden = mayNeedBuffers && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
+        boolean mayBeHidden = kernel.tagAccess().buffers().mayNeedSavedTags()
+                && reachable.stream().anyMatch(DirectReferences::mayHideReferences);
         return !mayBeHidden;
     }
 
@@ -113,15 +110,17 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     @Override
     public void leakedTags(Consumer<String> report) {
         analysis.statics().requireUnchanged();
-        statefulHooks.forEach(hooks -> hooks.leakedTags(report));
+        designAndTagHooks.forEach(hooks -> hooks.leakedTags(report));
         LeakRule leakRule = analysis.leakRule();
-        if (leakRule != null) {
-            boolean trylockHasFailed = lockGuard().rules().hasTrylockFailed();
-            leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
-            // After a failed trylock the design may have deferred its frees, so remaining objects are normal.
-            if (!trylockHasFailed) {
-                leakRule.fieldsWithUnexplainedObjects(design, kernel)
-                        .forEach(field -> fieldsWithLeftovers.add(field.getName()));
+        if (leakRule == null) {
+            return;
+        }
+        boolean trylockHasFailed = lockGuard().rules().hasTrylockFailed();
+        leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
+        // After a failed trylock the design may have deferred its frees, so leftovers are normal.
+        if (!trylockHasFailed) {
+            for (Field field : leakRule.fieldsWithUnexplainedObjects(design, kernel)) {
+                fieldsWithLeftovers.add(field.getName());
             }
         }
     }
@@ -147,9 +146,8 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     /**
-     * Records that a method of the design has failed outside any kernel step, and returns the exception that ends the
-     * search. The caller may take that exception to mean only that the search was skipped. The recorded failure then
-     * still prevents the verdict PASS.
+     * Records that a method of the design has failed outside any kernel step, so that the design cannot get a PASS.
+     * Returns the exception that ends the search, which on its own might count only as a skip.
      */
     private Unsupported recordFailureOutsideStep(String method, Throwable e) {
         String failure = method + " fails, " + ThrowSites.describe(CaughtExceptions.findRealFailure(e));
@@ -158,33 +156,22 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     }
 
     /**
-     * Whether {@link #save} or {@link #load} has been used in this kernel. An exhaustive search calls {@code save}
-     * right after boot, so the result is true throughout such a search. In a random test it stays false. Nothing is
-     * copied there, so random tests also work for a design that cannot be copied.
+     * Whether snapshots are in use in this kernel: true once {@link #save} or {@link #load} has been called. An
+     * exhaustive search calls {@code save} right after boot. A random test never does, and so also works for a design
+     * that cannot be copied.
      */
     @Override
     public boolean canSave() {
         return copier != null;
     }
 
-    private FieldCopier copier() {
-        if (copier == null) {
-            if (!design.canSave() && !ReflectedClasses.hasOnlyReadableFields(design.getClass())) {
-                throw new Unsupported(design.getClass().getName()
-                        + ": cannot copy a superclass from the JDK; implement canSave, save and load");
-            }
-            copier = new FieldCopier(
-                    design, analysis.copiedFields(), kernel.tagAccess(), services, analysis.userClasses());
-        }
-        return copier;
-    }
 
     /**
      * Returns the design's state as an array of longs (words). It has three sections:
      *
      * <ol>
-     *   <li>for each of the {@link #statefulHooks} that can save itself, the number of its words and then the words;
-     *   <li>the fields that the {@link #copier} copies;
+     *   <li>what the hooks save themselves, in their own {@code save} methods;
+     *   <li>the remaining fields, which the {@link #copier} copies;
      *   <li>the orders in which locks were taken, for the detection of deadlocks.
      * </ol>
      *
@@ -194,9 +181,16 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
     public long[] save() {
         // Give the design's code a new budget of work. Code that exceeds the budget counts as hung.
         HangDetector.resetBudget(kernel.geometry());
+        LongArrayList words = callOwnSaveMethods();
+        words.addAll(copier().save());
+        return locks.save(words.toArray());
+    }
+
+    /** Returns the first section: for each object that can save itself, the number of its words and then the words. */
+    private LongArrayList callOwnSaveMethods() {
         LongArrayList words = new LongArrayList();
         try {
-            for (DesignHooks hooks : statefulHooks) {
+            for (DesignHooks hooks : designAndTagHooks) {
                 if (hooks.canSave()) {
                     long[] saved = hooks.save();
                     words.add(saved.length);
@@ -206,8 +200,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         } catch (Throwable e) {
             throw recordFailureOutsideStep("save", e);
         }
-        words.addAll(copier().save());
-        return locks.save(words.toArray());
+        return words;
     }
 
     /**
@@ -217,12 +210,18 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
      */
     @Override
     public void load(long[] saved) {
-        // Cut off the last section, which locks.load reads below.
-        long[] words = LockOrderWords.designPart(saved);
+        long[] withoutLockOrders = LockOrderWords.designPart(saved);
         HangDetector.resetBudget(kernel.geometry());
+        long[] copiedFields = callOwnLoadMethods(withoutLockOrders);
+        copier().load(copiedFields);
+        locks.load(saved);
+    }
+
+    /** Loads the first section, and returns the words after it. */
+    private long[] callOwnLoadMethods(long[] words) {
         int offset = 0;
         try {
-            for (DesignHooks hooks : statefulHooks) {
+            for (DesignHooks hooks : designAndTagHooks) {
                 if (hooks.canSave()) {
                     int length = (int) words[offset];
                     int end = offset + 1 + length;
@@ -233,7 +232,19 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         } catch (Throwable e) {
             throw recordFailureOutsideStep("load", e);
         }
-        copier().load(Arrays.copyOfRange(words, offset, words.length));
-        locks.load(saved);
+        return Arrays.copyOfRange(words, offset, words.length);
+    }
+
+    /** Returns the copier, which is created on first use. */
+    private FieldCopier copier() {
+        if (copier == null) {
+            if (!design.canSave() && !ReflectedClasses.hasOnlyReadableFields(design.getClass())) {
+                throw new Unsupported(design.getClass().getName()
+                        + ": cannot copy a superclass from the JDK; implement canSave, save and load");
+            }
+            copier = new FieldCopier(
+                    design, analysis.copiedFields(), kernel.tagAccess(), services, analysis.userClasses());
+        }
+        return copier;
     }
 }

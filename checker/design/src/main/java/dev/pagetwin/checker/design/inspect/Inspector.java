@@ -33,19 +33,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>After all runs, the other public methods supply the text of the result. {@link #notes} and
  *       {@link #notTestedRemarks} accompany a PASS, whereas any {@link #untestedParts} prevent a PASS.
  * </ol>
- *
- * <p>The leak rule cannot check a pool, since objects that are kept for reuse look like leaked objects. A design with a
- * pool must report its leaks itself, in its method {@code leakedTags}.
  */
 public final class Inspector {
     /** Creates a new instance of the design. */
     private final Supplier<DesignHooks> designFactory;
 
-    private final Class<?> designClass;
     private final DesignAnalysis analysis;
-
-    /** Tells which fields the design's own {@code leakedTags} covers. */
-    private final OwnLeakCheck ownLeakCheck;
+    private final LeakCheckGaps leakCheckGaps;
 
     /**
      * The names of the fields with leftovers. Leftovers are objects that remain after a run has freed all pages, in a
@@ -83,12 +77,12 @@ public final class Inspector {
         PropertyMethods always = new PropertyMethods(sample.getClass(), Always.class);
         PropertyMethods sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         List<Field> copiedFields = findFieldsToCopy(sample);
-        this.designClass = sample.getClass();
         boolean savesTags = sample instanceof ArchHooks;
         LeakRule leakRule = learnsLeaks && savesTags
                 ? LeakRuleLearner.learn(() -> (ArchHooks) designFactory.get(), triesLocks, failuresOutsideSteps::add)
                 : null;
-        this.ownLeakCheck = new OwnLeakCheck(leakCheck);
+        this.leakCheckGaps =
+                new LeakCheckGaps(sample.getClass(), leakRule, new OwnLeakCheck(leakCheck), fieldsWithLeftovers);
         // Check again, now that learning has run the design's code.
         statics.requireUnchanged();
         List<Class<?>> userClasses = loadedClasses.stream()
@@ -125,9 +119,8 @@ public final class Inspector {
                 new InspectedDesign(analysis, fieldsWithLeftovers, failuresOutsideSteps, kernel, design, services);
         kernel.setDesignState(inspected);
         kernel.tagAccess().buffers().findLostBuffersBy(inspected::hasLostAnyBuffer);
-        // The kernel simulates a race by showing a hook of the design stale page flags. It must stop doing so once the
-        // hook takes a lock. To notice a lock of the design's own, it watches this hash of the design's fields and
-        // locks for a change.
+        // To simulate a race, the kernel shows a hook stale page flags until the hook takes a lock. The kernel cannot
+        // see the design's own Java locks, so it watches for a change of this hash.
         kernel.tagAccess().staleFlags().watch(() -> LockStateHash.hash(design, analysis.userClasses()));
     }
 
@@ -186,8 +179,7 @@ public final class Inspector {
      */
     public List<String> notTestedRemarks() {
         List<String> remarks = new ArrayList<>();
-        List<Field> checkedOnlyByDesign = new ArrayList<>(fieldsWithPossibleLeaks());
-        checkedOnlyByDesign.removeAll(fieldsWithoutLeakCheck());
+        List<Field> checkedOnlyByDesign = leakCheckGaps.fieldsCheckedOnlyByDesign();
         if (!checkedOnlyByDesign.isEmpty()) {
             remarks.add("leaks in " + LeakRule.names(checkedOnlyByDesign) + " that the design's leakedTags misses");
         }
@@ -211,37 +203,12 @@ public final class Inspector {
      */
     public List<String> untestedParts() {
         List<String> untested = new ArrayList<>(failuresOutsideSteps);
-        List<Field> fieldsWithoutLeakCheck = fieldsWithoutLeakCheck();
-        if (!fieldsWithoutLeakCheck.isEmpty()) {
-            untested.add("leaks in " + LeakRule.names(fieldsWithoutLeakCheck)
-                    + " cannot be judged without a leakedTags in " + designClass.getSimpleName());
-        }
+        untested.addAll(leakCheckGaps.describeUncheckedFields());
         return untested;
     }
 
     /** The code that the design must add for its leaks to be judged; empty if it needs none. */
     public List<String> adviceForUntestedParts() {
-        List<Field> fieldsWithoutLeakCheck = fieldsWithoutLeakCheck();
-        return fieldsWithoutLeakCheck.isEmpty()
-                ? List.of()
-                : OwnLeakCheck.adviceWithTemplate(designClass, LeakRule.names(fieldsWithoutLeakCheck));
-    }
-
-    /**
-     * The fields in which nothing would notice a leak: neither the {@link LeakRule} nor the design's
-     * {@code leakedTags}.
-     */
-    private List<Field> fieldsWithoutLeakCheck() {
-        return ownLeakCheck.uncoveredFields(designClass, fieldsWithPossibleLeaks());
-    }
-
-    /** The fields in which the {@link LeakRule} cannot tell a leak from a pool, including the fields with leftovers. */
-    private List<Field> fieldsWithPossibleLeaks() {
-        LeakRule leakRule = analysis.leakRule();
-        Set<Field> pools = leakRule == null ? Set.of() : leakRule.fieldsThatCanHideLeaks();
-        return ReflectedClasses.fields(designClass).stream()
-                .filter(field -> pools.contains(field) || fieldsWithLeftovers.contains(field.getName()))
-                .sorted(Comparator.comparing(Field::getName))
-                .toList();
+        return leakCheckGaps.adviceForUncheckedFields();
     }
 }

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  *
  * @param limits how many objects may remain at a place. Only a place that grows with the pages in swap has a limit
  * @param fieldsWithLimits the fields of the places that have a limit, sorted by name
- * @param fieldsThatCanHideLeaks the fields that keep objects for reuse, as a pool does. Counting cannot tell whether a
- *     kept object will ever be reused, so the design must check these fields itself, in its method {@code leakedTags}
+ * @param fieldsThatCanHideLeaks the fields that keep objects for reuse, as a pool does. A kept object looks like a
+ *     leaked one, so the design must check these fields itself, in its method {@code leakedTags}
  * @param fieldsLeakingInTrials the fields that have already leaked in a trial
  * @param containerFields all fields of the design whose type can hold objects
  * @param placesUsedInTrials the places that have held an object in some trial
@@ -54,14 +54,16 @@ record LeakRule(
         // Some designs keep an object for each page in memory. Their limits apply only while no page is resident.
         boolean isAnyPageResident = kernel.tagAccess().buffers().anyResident();
         for (Field field : fieldsWithLimits) {
-            Map<Place, Integer> objectCounts = ObjectGraph.count(design, field);
+            ObjectCensus counts = new ObjectCensus(ObjectGraph.count(design, field));
             List<Place> exceeded = new ArrayList<>();
-            limits.forEach((place, limit) -> {
-                if (limit.applies(isAnyPageResident, trylockHasFailed)
-                        && objectCounts.getOrDefault(place, 0) > processDevicePairs * limit.allowedObjects()) {
+            for (Map.Entry<Place, ObjectLimit> entry : limits.entrySet()) {
+                Place place = entry.getKey();
+                ObjectLimit limit = entry.getValue();
+                int allowed = processDevicePairs * limit.allowedObjects();
+                if (limit.applies(isAnyPageResident, trylockHasFailed) && counts.at(place) > allowed) {
                     exceeded.add(place);
                 }
-            });
+            }
             if (!exceeded.isEmpty()) {
                 // Name the leaked entries, as in "saved[3], saved[7]".
                 report.accept(LeakedObjectNames.describe(design, field, exceeded));
@@ -75,30 +77,29 @@ record LeakRule(
     }
 
     /**
-     * Returns the fields with objects that the trials do not explain. An object is unexplained if it remains after all
-     * pages are freed, at a place that was empty in all trials. This can happen because the trials skip some kernel
-     * paths, such as those for large folios. It is unknown whether such an object is leaked or will be reused.
+     * Returns the fields with leftovers. A leftover is an object that remains after all pages are freed, at a place
+     * that was empty in all trials. The trials skip some kernel paths, such as those for large folios, so it is unknown
+     * whether such an object is leaked or will be reused.
      */
     List<Field> fieldsWithUnexplainedObjects(Object design, Kernel kernel) {
         if (mayNeedSavedTags(kernel) || kernel.tagAccess().buffers().anyResident()) {
             return List.of();
         }
         return containerFields.stream()
-                .filter(field -> hasUnexplainedObjects(design, field))
+                .filter(field -> hasLeftovers(design, field))
                 .toList();
     }
 
-    private boolean hasUnexplainedObjects(Object design, Field field) {
-        return ObjectGraph.count(design, field).entrySet().stream()
-                .anyMatch(count -> isUnexplained(count.getKey(), count.getValue()));
-    }
-
-    /**
-     * Whether the objects at a place are unexplained. A single object outside any collection is harmless, since it may
-     * be a scratch buffer that was created at its first use.
-     */
-    private boolean isUnexplained(Place place, int objectCount) {
-        return !placesUsedInTrials.contains(place) && (objectCount > 1 || place.isInContainer());
+    private boolean hasLeftovers(Object design, Field field) {
+        ObjectCensus counts = new ObjectCensus(ObjectGraph.count(design, field));
+        for (Place place : counts.objects().keySet()) {
+            // A single object outside any collection is harmless: it may be a buffer that was created on first use.
+            boolean mayBeScratchBuffer = counts.at(place) <= 1 && !place.isInContainer();
+            if (!placesUsedInTrials.contains(place) && !mayBeScratchBuffer) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Says where leaks are looked for, and which fields have nothing to leak. */

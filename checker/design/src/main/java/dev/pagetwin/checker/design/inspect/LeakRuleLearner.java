@@ -29,9 +29,9 @@ import java.util.function.Supplier;
  * pool. So the limits are learnt beforehand, on a machine with hundreds of slots:
  *
  * <ol>
- *   <li>Run one {@link LeakTrial} for each {@link WorkloadVariant}, a combination of settings such as the pattern of
- *       the tags. A trial consists of rounds, each of which swaps pages out and frees them again. It counts the
- *       design's objects by {@link Place}, such as "the values of the map in the field {@code saved}".
+ *   <li>Run a {@link LeakTrial} for each {@link WorkloadVariant}, a combination of settings such as the pattern of the
+ *       tags. A trial swaps many pages out and frees them again. Meanwhile it counts the design's objects by {@link
+ *       Place}, such as "the values of the map in the field {@code saved}".
  *   <li>For each place that grows with the pages in swap, set a limit on the objects that may remain there.
  *   <li>Note the fields in which counting objects cannot reveal every leak, such as pools and the design's own
  *       allocators.
@@ -111,15 +111,16 @@ final class LeakRuleLearner {
     }
 
     private void learnFrom(List<LeakTrial> trials) {
-        ReflectedClasses.fields(designFactory.get().getClass()).stream()
-                .filter(LeakRuleLearner::canHoldObjects)
-                .forEach(containerFields::add);
+        for (Field field : ReflectedClasses.fields(designFactory.get().getClass())) {
+            if (canHoldObjects(field)) {
+                containerFields.add(field);
+            }
+        }
         trials.forEach(trial -> placesUsedInTrials.addAll(trial.usedPlaces()));
         for (Place place : placesThatCouldLeak(trials)) {
-            TrialsByUsage trialsByUsage = TrialsByUsage.group(place, trials, this::rerunWithOtherTags);
-            learnLimit(place, trialsByUsage);
+            learnPlace(place, TrialsByUsage.group(place, trials, this::rerunWithOtherTags));
         }
-        findOwnAllocators(trials);
+        noteOwnAllocators(trials);
     }
 
     private static boolean canHoldObjects(Field field) {
@@ -129,25 +130,20 @@ final class LeakRuleLearner {
         return !element.isPrimitive() && !NON_CONTAINERS.contains(type);
     }
 
-    /**
-     * The places that could leak. There are two kinds:
-     *
-     * <ul>
-     *   <li>places that hold objects while many pages are in swap;
-     *   <li>places that hold several objects after the first page was freed. Such a place may be a free list that was
-     *       filled in advance, and the design may forget to return an entry to it.
-     * </ul>
-     */
+    /** The places that hold objects while many pages are in swap, and the places that may be free lists. */
     private static Set<Place> placesThatCouldLeak(List<LeakTrial> trials) {
         Set<Place> places = new HashSet<>();
         for (LeakTrial trial : trials) {
             ObjectCensus withManyPagesInSwap = trial.roundWithReusedSlots().allInSwap();
             places.addAll(withManyPagesInSwap.objects().keySet());
-            trial.afterFirstPage().objects().forEach((place, objectCount) -> {
-                if (objectCount > 1) {
+            // A free list that was filled in advance may be empty with many pages in swap, but has several objects
+            // after a single page. The design may forget to return an object to it.
+            ObjectCensus afterFirstPage = trial.afterFirstPage();
+            for (Place place : afterFirstPage.objects().keySet()) {
+                if (afterFirstPage.at(place) > 1) {
                     places.add(place);
                 }
-            });
+            }
         }
         return places;
     }
@@ -157,19 +153,18 @@ final class LeakRuleLearner {
                 variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endlesslyGrowing));
     }
 
-    /**
-     * Gives a place a limit if some trial has leaked its objects, or if the design frees them at once. If the design
-     * reuses them or frees them late, notes that the field can hide leaks. Any other place does not grow, and needs no
-     * limit. {@code trials.has(usage)} tells whether at least one trial has treated the place's objects in that way.
-     */
-    private void learnLimit(Place place, TrialsByUsage trials) {
-        if (trials.has(PlaceUsage.LEAKED)) {
+    /** Decides whether a place gets a limit. A place that does not grow with the pages in swap needs none. */
+    private void learnPlace(Place place, TrialsByUsage trials) {
+        boolean isEverLeaked = trials.has(PlaceUsage.LEAKED);
+        boolean isEverReused = trials.has(PlaceUsage.REUSED);
+        boolean isEverFreed = trials.has(PlaceUsage.FREED);
+        if (isEverLeaked) {
             fieldsLeakingInTrials.add(place.field());
             addLimit(place, trials);
-        } else if (trials.has(PlaceUsage.REUSED) || trials.defersFrees()) {
+        } else if (isEverReused || trials.defersFrees()) {
             // The number of objects is bounded, but the trials give no limit that holds for every kernel path.
             fieldsThatCanHideLeaks.add(place.field());
-        } else if (trials.has(PlaceUsage.FREED)) {
+        } else if (isEverFreed) {
             addLimit(place, trials);
         }
     }
@@ -188,7 +183,7 @@ final class LeakRuleLearner {
      * Notes the fields in which the design runs an allocator of its own, such as a slab with a bitmap. Such an
      * allocator can leak its memory without any change in the number of Java objects.
      */
-    private void findOwnAllocators(List<LeakTrial> trials) {
+    private void noteOwnAllocators(List<LeakTrial> trials) {
         boolean hasLimitedCapacity = trials.stream().anyMatch(LeakTrial::ranOutOfCapacity);
         for (Place place : OwnAllocatorFinder.findPlaces(designFactory, hasLimitedCapacity)) {
             if (!limits.containsKey(place)) {

@@ -28,9 +28,7 @@ import java.util.stream.IntStream;
  * @param firstFullRound the round that follows them
  * @param roundWithNewSlots the second full round, with new addresses and new slots
  * @param roundWithReusedSlots the third full round, again with new addresses, but with the slots of the first
- * @param countsOfRepeats the object counts after the third full round and after each repeat of it. That round is
- *     repeated for as long as any place keeps growing
- * @param endlesslyGrowing the places that grew in the third full round and in every repeat
+ * @param repeats what happened when the third full round was repeated
  * @param contents a summary of the values at each place after the second full round
  * @param hasAllocatedTagBuffer whether the design has asked the kernel to allocate memory for saved tags
  */
@@ -41,8 +39,7 @@ record LeakTrial(
         Round firstFullRound,
         Round roundWithNewSlots,
         Round roundWithReusedSlots,
-        List<ObjectCensus> countsOfRepeats,
-        Set<Place> endlesslyGrowing,
+        Repeats repeats,
         Map<Place, PlaceContents> contents,
         boolean hasAllocatedTagBuffer) {
     private static final int PAGES = SwapWorkload.PAGES;
@@ -52,11 +49,19 @@ record LeakTrial(
     private static final int MAX_REPEATS = 16;
 
     /**
+     * A pool or a cache stops growing at some point, and a leak does not. To tell them apart, the third full round is
+     * repeated for as long as a place keeps growing.
+     *
+     * @param counts the object counts after the third full round, and after each repeat
+     * @param endlesslyGrowing the places that grew in that round and in every repeat
+     */
+    record Repeats(List<ObjectCensus> counts, Set<Place> endlesslyGrowing) {}
+
+    /**
      * Runs a trial.
      *
      * @param seed the seed of the pages' tags
-     * @param knownEndless the places that grew for ever in earlier trials. To save time, the repeats stop as soon as
-     *     only these places are growing. This trial adds its own {@code endlesslyGrowing} places to the set
+     * @param knownEndless the places that grew for ever in earlier trials. This trial adds those that it finds
      */
     static LeakTrial run(ArchHooks design, WorkloadVariant variant, long seed, Set<Place> knownEndless) {
         SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
@@ -69,23 +74,9 @@ record LeakTrial(
         Round roundWithNewSlots = workload.round(/* firstVa= */ PAGES, /* firstSlot= */ PAGES, PAGES);
         Map<Place, PlaceContents> contents = workload.contents();
         Round roundWithReusedSlots = workload.round(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
-
-        // A pool or a cache stops growing at some point, and a leak does not. So repeat the last round while a place
-        // grows, unless that place is already known to grow for ever.
-        ObjectCensus previous = roundWithReusedSlots.allReleased();
-        List<ObjectCensus> countsOfRepeats = new ArrayList<>(List.of(previous));
-        Set<Place> endlesslyGrowing = new HashSet<>(previous.grownSince(roundWithNewSlots.allReleased()));
-        boolean needsRepeat = !endlesslyGrowing.isEmpty();
-        for (int repeat = 0; needsRepeat && repeat < MAX_REPEATS; repeat++) {
-            workload.uncountedRound(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
-            ObjectCensus current = workload.census();
-            countsOfRepeats.add(current);
-            Set<Place> grown = current.grownSince(previous);
-            endlesslyGrowing.retainAll(grown);
-            needsRepeat = !knownEndless.containsAll(grown);
-            previous = current;
-        }
-        knownEndless.addAll(endlesslyGrowing);
+        Repeats repeats = repeatWhileGrowing(
+                workload, roundWithNewSlots.allReleased(), roundWithReusedSlots.allReleased(), knownEndless);
+        knownEndless.addAll(repeats.endlesslyGrowing());
         return new LeakTrial(
                 variant,
                 atBoot,
@@ -93,10 +84,32 @@ record LeakTrial(
                 firstFullRound,
                 roundWithNewSlots,
                 roundWithReusedSlots,
-                countsOfRepeats,
-                endlesslyGrowing,
+                repeats,
                 contents,
                 workload.hasAllocatedTagBuffer());
+    }
+
+    private static Repeats repeatWhileGrowing(
+            SwapWorkload workload, ObjectCensus beforeRound, ObjectCensus afterRound, Set<Place> knownEndless) {
+        List<ObjectCensus> counts = new ArrayList<>(List.of(afterRound));
+        Set<Place> endlesslyGrowing = new HashSet<>(afterRound.grownSince(beforeRound));
+        if (endlesslyGrowing.isEmpty()) {
+            return new Repeats(counts, endlesslyGrowing);
+        }
+        ObjectCensus previous = afterRound;
+        for (int repeat = 0; repeat < MAX_REPEATS; repeat++) {
+            workload.uncountedRound(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
+            ObjectCensus current = workload.census();
+            counts.add(current);
+            Set<Place> grown = current.grownSince(previous);
+            endlesslyGrowing.retainAll(grown);
+            if (knownEndless.containsAll(grown)) {
+                // Nothing grows, or only places that are known to grow for ever. More repeats would tell nothing new.
+                break;
+            }
+            previous = current;
+        }
+        return new Repeats(counts, endlesslyGrowing);
     }
 
     /** The object counts after the very first page was swapped out and released. */

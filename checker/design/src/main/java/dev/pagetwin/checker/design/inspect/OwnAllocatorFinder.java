@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Finds the places where a design (the implementation under test) runs an allocator of its own over fixed memory, such
@@ -48,51 +48,48 @@ final class OwnAllocatorFinder {
             new WorkloadVariant(
                     /* shmem= */ true, ReleasePath.ZAP, TagPattern.RANDOM, WorkloadVariant.REAL_PAGE_GRANULES));
 
+    /** Which changes to the swap-outs also change the contents of a place. */
+    private record Dependence(boolean onTags, boolean onKeys, boolean onOrder, boolean onPageCount) {}
+
     private final Supplier<ArchHooks> designFactory;
     private final WorkloadVariant variant;
+    private final boolean hasLimitedCapacity;
 
-    private OwnAllocatorFinder(Supplier<ArchHooks> designFactory, WorkloadVariant variant) {
+    private OwnAllocatorFinder(Supplier<ArchHooks> designFactory, WorkloadVariant variant, boolean hasLimitedCapacity) {
         this.designFactory = designFactory;
         this.variant = variant;
+        this.hasLimitedCapacity = hasLimitedCapacity;
     }
 
     /**
      * Returns the places that belong to an allocator of the design.
      *
-     * @param hasLimitedCapacity whether the design has ever had no room for a page's tags. Such a design cannot have a
-     *     cell for each key, and even one wrong counter can make it lose room for good. So every place that holds tags
-     *     or counts pages is then returned, however small it is
+     * @param hasLimitedCapacity whether the design has ever had no room for a page's tags
      */
     static Set<Place> findPlaces(Supplier<ArchHooks> designFactory, boolean hasLimitedCapacity) {
         Set<Place> allocatorPlaces = new HashSet<>();
         for (WorkloadVariant variant : VARIANTS) {
-            allocatorPlaces.addAll(new OwnAllocatorFinder(designFactory, variant).find(hasLimitedCapacity));
+            allocatorPlaces.addAll(new OwnAllocatorFinder(designFactory, variant, hasLimitedCapacity).find());
         }
         return allocatorPlaces;
     }
 
-    private Set<Place> find(boolean hasLimitedCapacity) {
-        IntUnaryOperator ascending = IntUnaryOperator.identity();
-        // The order 31, 30, ..., 0, 32, 33, ..., 63. The last page must stay last. Otherwise a scratch buffer, which
-        // holds the last page's tags, would depend on the order, and be mistaken for an allocator's memory.
-        IntUnaryOperator firstHalfReversed = i -> i < PAGES / 2 ? PAGES / 2 - 1 - i : i;
-        Map<Place, PlaceContents> baseline = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ 0);
-        Map<Place, PlaceContents> otherTags = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ PAGES);
-        Map<Place, PlaceContents> otherKeys = swapOut(PAGES, ascending, /* firstKey= */ PAGES + 1, /* firstSeed= */ 0);
-        Map<Place, PlaceContents> otherOrder = swapOut(PAGES, firstHalfReversed, /* firstKey= */ 0, /* firstSeed= */ 0);
-        Map<Place, PlaceContents> lastPageOnly = swapOut(1, i -> PAGES - 1, /* firstKey= */ 0, /* firstSeed= */ 0);
+    private Set<Place> find() {
+        int[] ascending = IntStream.range(0, PAGES).toArray();
+        int[] lastPage = {PAGES - 1};
+        Map<Place, PlaceContents> baseline = swapOut(ascending, /* firstKey= */ 0, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> otherTags = swapOut(ascending, /* firstKey= */ 0, /* firstSeed= */ PAGES);
+        Map<Place, PlaceContents> otherKeys = swapOut(ascending, /* firstKey= */ PAGES + 1, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> otherOrder = swapOut(firstHalfReversed(), /* firstKey= */ 0, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> otherPageCount = swapOut(lastPage, /* firstKey= */ 0, /* firstSeed= */ 0);
         Set<Place> allocatorPlaces = new HashSet<>();
         baseline.forEach((place, contents) -> {
-            if (contents.bitsOfData() <= FEW_BITS_OF_DATA && !hasLimitedCapacity) {
-                return;
-            }
-            boolean dependsOnTags = !Objects.equals(contents, otherTags.get(place));
-            boolean dependsOnOrder = !Objects.equals(contents, otherOrder.get(place));
-            boolean dependsOnKeys = !Objects.equals(contents, otherKeys.get(place));
-            boolean dependsOnPageCount = !Objects.equals(contents, lastPageOnly.get(place));
-            boolean isHandedOut = dependsOnTags && (hasLimitedCapacity || dependsOnOrder);
-            boolean countsPages = dependsOnPageCount && !dependsOnTags && !dependsOnKeys;
-            if (isHandedOut || countsPages) {
+            Dependence depends = new Dependence(
+                    !Objects.equals(contents, otherTags.get(place)),
+                    !Objects.equals(contents, otherKeys.get(place)),
+                    !Objects.equals(contents, otherOrder.get(place)),
+                    !Objects.equals(contents, otherPageCount.get(place)));
+            if (belongsToAllocator(contents, depends)) {
                 allocatorPlaces.add(place);
             }
         });
@@ -100,16 +97,35 @@ final class OwnAllocatorFinder {
     }
 
     /**
+     * The pages 31, 30, ..., 0, 32, 33, ..., 63. The last page must stay last. Otherwise a scratch buffer, which holds
+     * the last page's tags, would depend on the order, and be mistaken for a slab.
+     */
+    private static int[] firstHalfReversed() {
+        int half = PAGES / 2;
+        return IntStream.range(0, PAGES).map(i -> i < half ? half - 1 - i : i).toArray();
+    }
+
+    private boolean belongsToAllocator(PlaceContents contents, Dependence depends) {
+        boolean isLikeBitmap = depends.onPageCount() && !depends.onTags() && !depends.onKeys();
+        if (hasLimitedCapacity) {
+            // Such a design cannot have a cell for each key, so any place that holds tags is handed out. Size does not
+            // matter either, since even one wrong counter can make the design lose room for good.
+            return depends.onTags() || isLikeBitmap;
+        }
+        boolean isLikeSlab = depends.onTags() && depends.onOrder();
+        return contents.bitsOfData() > FEW_BITS_OF_DATA && (isLikeSlab || isLikeBitmap);
+    }
+
+    /**
      * Swaps pages out on a new instance of the design, and returns the contents of each place afterwards.
      *
-     * @param order maps i to the number of the page that the i-th swap-out takes
+     * @param pages the numbers of the pages, in the order of their swap-outs
      * @param firstKey page n gets {@code firstKey + n} as its address and as its slot
      * @param firstSeed page n gets random tags from the seed {@code firstSeed + n}
      */
-    private Map<Place, PlaceContents> swapOut(int pages, IntUnaryOperator order, int firstKey, int firstSeed) {
+    private Map<Place, PlaceContents> swapOut(int[] pages, int firstKey, int firstSeed) {
         SwapWorkload workload = new SwapWorkload(designFactory.get(), variant, SwapWorkload.PAGES, /* seed= */ 0);
-        for (int i = 0; i < pages; i++) {
-            int page = order.applyAsInt(i);
+        for (int page : pages) {
             workload.reseed(firstSeed + page);
             workload.swapOutAll(/* firstVa= */ firstKey + page, /* firstSlot= */ firstKey + page, /* pages= */ 1);
         }

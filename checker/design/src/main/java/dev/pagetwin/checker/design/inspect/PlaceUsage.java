@@ -17,6 +17,10 @@ import java.util.function.BooleanSupplier;
  *   <li>a full round with new addresses again, which reuses the slots of the first full round;
  *   <li>repeats of that last round, for as long as some place keeps growing.
  * </ol>
+ *
+ * <p>For example, take a map that gets an entry for each page in swap. After the three full rounds, it has 0, 0 and 0
+ * entries if the design frees them. If the design never frees them, the map has 256, 512 and 768 entries when its keys
+ * are addresses, and 256, 512 and 512 when they are slots.
  */
 enum PlaceUsage {
     /** The number of objects does not depend on the number of pages. */
@@ -38,11 +42,12 @@ enum PlaceUsage {
      *     counts of a single trial cannot tell whether that is a leak, or a table that is indexed by slot
      */
     static PlaceUsage classify(LeakTrial trial, Place place, BooleanSupplier isObjectPerSlotALeak) {
-        if (trial.endlesslyGrowing().contains(place)) {
+        if (trial.repeats().endlesslyGrowing().contains(place)) {
             return LEAKED;
         }
         Counts counts = new Counts(trial, place);
-        if (counts.shrinksOrLevelsOffLate()) {
+        if (counts.shrinksWithReusedSlots() || counts.changesDuringRepeats()) {
+            // The place does not grow for ever, so the design has freed a batch of objects, or has filled up a cache.
             return REUSED;
         }
         if (counts.staysFullWithEmptySwap() || counts.freesOnlySomeObjects() || counts.growsWithNewAddresses()) {
@@ -92,14 +97,12 @@ enum PlaceUsage {
             this.afterReusedSlots = trial.roundWithReusedSlots().allReleased().at(place);
         }
 
-        /**
-         * Whether the count falls in the round with reused slots, or still changes during the repeats. A place that
-         * grows for ever was ruled out before. So the design has freed a batch of objects, or has filled up a cache.
-         */
-        boolean shrinksOrLevelsOffLate() {
-            boolean changesDuringRepeats =
-                    trial.countsOfRepeats().stream().anyMatch(census -> census.at(place) != afterReusedSlots);
-            return changesDuringRepeats || afterReusedSlots < afterNewSlots;
+        boolean shrinksWithReusedSlots() {
+            return afterReusedSlots < afterNewSlots;
+        }
+
+        boolean changesDuringRepeats() {
+            return trial.repeats().counts().stream().anyMatch(census -> census.at(place) != afterReusedSlots);
         }
 
         /** Whether the design has no room for any page in the last round, because unfreed objects fill its store. */

@@ -25,38 +25,51 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * loader of its own. So {@link TestStaticsCheck} checks that the test has set none of these fields.
  */
 final class SettableStatics {
+    /**
+     * A static field that the design may read.
+     *
+     * @param isCache whether the field is a map that the design reads only through {@code computeIfAbsent}
+     */
+    record ReadField(Field field, boolean isCache) {}
+
     private SettableStatics() {}
 
     /**
-     * Returns the fields. Each is mapped to true if it is a cache: a map that the design reads only through
-     * {@code computeIfAbsent}.
+     * Returns the static fields that the design may read.
      *
-     * @param code the result of searching the design's bytecode for reads of static fields
-     * @param fresh a new class loader for the design, in which nothing has run. The returned fields belong to its
+     * @param bytecodeSearch the result of searching the design's own bytecode for reads of static fields
+     * @param freshLoader a new class loader for the design, in which nothing has run. The returned fields belong to its
      *     classes
      * @param loadedByDesign the classes that were loaded when pagetwin ran the design earlier, in another class loader
      */
-    static Map<Field, Boolean> find(StaticReads code, ClassLoader fresh, Collection<Class<?>> loadedByDesign) {
+    static List<ReadField> find(
+            StaticReads bytecodeSearch, ClassLoader freshLoader, Collection<Class<?>> loadedByDesign) {
         Map<Field, Boolean> isCacheByField = new TreeMap<>(Comparator.comparing(Field::toString));
-        for (StaticReads.Read read : code.reads()) {
-            // A field is a cache only if every read uses it as one.
-            staticFieldsOf(read.className(), fresh).stream()
-                    .filter(field -> field.getName().equals(read.field()))
-                    .forEach(field -> isCacheByField.merge(field, read.asCache(), Boolean::logicalAnd));
+        for (StaticReads.Read read : bytecodeSearch.reads()) {
+            for (Field field : staticFieldsOf(read.className(), freshLoader)) {
+                if (field.getName().equals(read.field())) {
+                    // A field is a cache only if every read uses it as one.
+                    isCacheByField.merge(field, read.asCache(), Boolean::logicalAnd);
+                }
+            }
         }
         // The bytecode of some classes, such as libraries, was not searched. Assume that they read all their fields.
-        for (String className : unsearchedClasses(code, loadedByDesign)) {
-            staticFieldsOf(className, fresh).stream()
-                    .filter(SettableStatics::mayBeSetting)
-                    .forEach(field -> isCacheByField.put(field, /* isCache= */ false));
+        for (String className : unsearchedClasses(bytecodeSearch, loadedByDesign)) {
+            for (Field field : staticFieldsOf(className, freshLoader)) {
+                if (couldBeSetByTest(field)) {
+                    isCacheByField.put(field, /* isCache= */ false);
+                }
+            }
         }
-        return isCacheByField;
+        List<ReadField> fields = new ArrayList<>();
+        isCacheByField.forEach((field, isCache) -> fields.add(new ReadField(field, isCache)));
+        return fields;
     }
 
     /** Loads a class with the given loader, and returns its static fields, including the inherited ones. */
-    private static List<Field> staticFieldsOf(String className, ClassLoader fresh) {
+    private static List<Field> staticFieldsOf(String className, ClassLoader freshLoader) {
         try {
-            return collectStaticFields(Class.forName(className, /* initialize= */ false, fresh), fresh);
+            return collectStaticFields(Class.forName(className, /* initialize= */ false, freshLoader), freshLoader);
         } catch (ClassNotFoundException | LinkageError | AssertionError | Unsupported e) {
             // The design meets the same error if it ever uses the class, so it never reads these fields.
             return List.of();
@@ -70,7 +83,7 @@ final class SettableStatics {
      * Initialises a class, and returns the static fields of the class and of its supertypes. Only classes of the user
      * and of the user's libraries count, since the classes of the JDK and of pagetwin are not reloaded.
      */
-    private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader fresh)
+    private static List<Field> collectStaticFields(@Nullable Class<?> type, ClassLoader freshLoader)
             throws ClassNotFoundException {
         if (type == null || !(ReflectedClasses.isUserClass(type) || ReflectedClasses.isLibrary(type))) {
             return List.of();
@@ -78,10 +91,10 @@ final class SettableStatics {
         // The static initialiser gets a new budget of work, so that an endless loop in it is detected.
         HangDetector.resetBudget();
         List<Field> fields = new ArrayList<>(
-                ReflectedClasses.staticFields(Class.forName(type.getName(), /* initialize= */ true, fresh)));
-        fields.addAll(collectStaticFields(type.getSuperclass(), fresh));
+                ReflectedClasses.staticFields(Class.forName(type.getName(), /* initialize= */ true, freshLoader)));
+        fields.addAll(collectStaticFields(type.getSuperclass(), freshLoader));
         for (Class<?> implemented : type.getInterfaces()) {
-            fields.addAll(collectStaticFields(implemented, fresh));
+            fields.addAll(collectStaticFields(implemented, freshLoader));
         }
         return fields;
     }
@@ -93,10 +106,10 @@ final class SettableStatics {
      * <p>The design is often a nested class of the test class. The JVM then loads the enclosing class too, but none of
      * its code runs as part of the design. So enclosing classes are left out.
      */
-    private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> loadedByDesign) {
-        Set<String> names = new TreeSet<>(code.calledClasses());
+    private static Set<String> unsearchedClasses(StaticReads bytecodeSearch, Collection<Class<?>> loadedByDesign) {
+        Set<String> names = new TreeSet<>(bytecodeSearch.calledClasses());
         loadedByDesign.forEach(type -> names.add(type.getName()));
-        for (String searched : code.ownClasses()) {
+        for (String searched : bytecodeSearch.ownClasses()) {
             names.remove(searched);
             // Also remove the enclosing classes. A nested class is named Outer$Nested.
             names.removeIf(name -> searched.startsWith(name + "$"));
@@ -108,7 +121,7 @@ final class SettableStatics {
      * Whether a test could configure a class through this field. That is assumed for all fields except constants, final
      * weak maps (these are caches), and fields with a $ in their name (tools add these).
      */
-    private static boolean mayBeSetting(Field field) {
+    private static boolean couldBeSetByTest(Field field) {
         boolean isWeakMap = ReflectedClasses.read(field, field.getDeclaringClass()) instanceof WeakHashMap;
         boolean isAddedByTool = field.getName().contains("$");
         if (isAddedByTool) {

@@ -45,15 +45,16 @@ public final class TestStaticsCheck {
     public static TestStaticsCheck learnDefaults(
             StaticReads code, ClassLoader testLoader, ClassLoader freshLoader, Collection<Class<?>> usedClasses) {
         Map<Field, StaticFieldDefault> defaults = new LinkedHashMap<>();
-        SettableStatics.find(code, freshLoader, usedClasses).forEach((freshField, isCache) -> {
+        for (SettableStatics.ReadField settable : SettableStatics.find(code, freshLoader, usedClasses)) {
+            Field freshField = settable.field();
             refuseReplaceableLambda(freshField);
             Field usedField = sameFieldAmong(usedClasses, freshField);
             Field testField = sameFieldIn(testLoader, freshField);
             Object initial = read(freshField);
             Object afterUse = read(usedField == null ? freshField : usedField);
-            boolean isUsedAsCache = isCache && usedField != null && !usedField.equals(freshField);
+            boolean isUsedAsCache = settable.isCache() && usedField != null && !usedField.equals(freshField);
             defaults.put(testField, StaticFieldDefault.of(initial, afterUse, isUsedAsCache));
-        });
+        }
         return new TestStaticsCheck(defaults);
     }
 
