@@ -39,7 +39,7 @@ final class DesignLocks {
         this.tracker = new JavaLocks(lockPaths::describe, lockPaths::identityOf);
     }
 
-    JavaLocks locks() {
+    JavaLocks tracker() {
         return tracker;
     }
 

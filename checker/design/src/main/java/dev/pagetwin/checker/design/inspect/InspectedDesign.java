@@ -80,7 +80,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
 
     @Override
     public JavaLocks lockGuard() {
-        return locks.locks();
+        return locks.tracker();
     }
 
     /**
@@ -119,7 +119,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         leakRule.reportLeaks(design, kernel, trylockHasFailed, report);
         // After a failed trylock the design may have deferred its frees, so leftovers are normal.
         if (!trylockHasFailed) {
-            for (Field field : leakRule.fieldsWithUnexplainedObjects(design, kernel)) {
+            for (Field field : leakRule.findFieldsWithLeftovers(design, kernel)) {
                 fieldsWithLeftovers.add(field.getName());
             }
         }

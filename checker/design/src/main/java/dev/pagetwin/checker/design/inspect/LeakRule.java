@@ -81,7 +81,7 @@ record LeakRule(
      * that was empty in all trials. The trials skip some kernel paths, such as those for large folios, so it is unknown
      * whether such an object is leaked or will be reused.
      */
-    List<Field> fieldsWithUnexplainedObjects(Object design, Kernel kernel) {
+    List<Field> findFieldsWithLeftovers(Object design, Kernel kernel) {
         if (mayNeedSavedTags(kernel) || kernel.tagAccess().buffers().anyResident()) {
             return List.of();
         }

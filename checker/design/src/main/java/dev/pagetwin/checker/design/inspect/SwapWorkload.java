@@ -61,7 +61,7 @@ final class SwapWorkload {
     SwapWorkload(ArchHooks design, WorkloadVariant variant, int pages, long seed) {
         this.design = design;
         this.variant = variant;
-        this.locks = new DesignLocks(design, /* classes= */ List.of()).locks();
+        this.locks = new DesignLocks(design, /* classes= */ List.of()).tracker();
         this.kernel = new WorkloadKernel(design, variant, pages, seed);
     }
 
