@@ -46,16 +46,16 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     /** Like {@link #CACHED}, but does not save the tags again when a clean page is dropped from the swap cache. */
     public static final Design CACHED_ONLY = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
 
-    /** Tags are saved at writeback. The design does not "scrub": a zeroed page gets zero tags only in a tagged VMA. */
+    /**
+     * Tags are saved at writeback. A zeroed page gets zero tags only in a tagged VMA; to give them to every zeroed page
+     * is called "scrubbing".
+     */
     @Override
     public Profile profile(Profile profile) {
         return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
-    /**
-     * False. True would promise that the design has no state but the saved tags of each swap slot. Here a page in the
-     * swap cache may also get its tags before it is mapped.
-     */
+    /** False, because the tags saved for each slot are not all: a page in the swap cache may have its tags already. */
     @Override
     public boolean savesTagsBySlot() {
         return false;
@@ -90,7 +90,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
-    /** Since 5.18, {@code do_swap_page()} frees the slot before it sets the PTE. */
+    /** The swap-in of Linux since 5.18: {@code do_swap_page()} frees the slot before it sets the PTE. */
     private static final class FreedFirst extends SwapIn {
         FreedFirst(Core k) {
             super(k);

@@ -35,9 +35,9 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     /** The design that agrees with the specification. */
     public static final Reference MTE = new Reference("mte", Reference::hooks, Paths.REFERENCE);
 
-    /** A copy in which the kernel's class {@code part} is replaced by the object that {@code other} creates. */
-    public <P extends Object> Reference with(Class<P> part, Function<Core, ? extends P> other) {
-        return new Reference(name, hooks, paths.with(part, other));
+    /** A copy in which the kernel's class {@code part} is replaced by the object that {@code replacement} creates. */
+    public <P extends Object> Reference with(Class<P> part, Function<Core, ? extends P> replacement) {
+        return new Reference(name, hooks, paths.with(part, replacement));
     }
 
     /** Whether this variant has its own code for dynamic tag storage, which lends the RAM for tags to programs. */
@@ -90,7 +90,8 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
      */
     public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
         Kernel kernel = boot(bounds, hooks, paths);
-        kernel.leaveStaleTags(bounds.tags() - 1);
+        int highestTag = bounds.tags() - 1;
+        kernel.leaveStaleTags(highestTag);
         return kernel;
     }
 

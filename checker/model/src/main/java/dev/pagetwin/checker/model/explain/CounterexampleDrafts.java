@@ -27,12 +27,16 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Helper methods that turn a failing run into a {@link Counterexample}. A <em>draft</em> is a counterexample that has
- * its steps, but still lacks its final name, its description or its harm. The <em>harm</em> is the effect that user
- * space sees, such as lost tags. {@link End} holds the harm and the further steps that lead to it.
+ * Helper methods that turn a failing run of a <em>design</em> (the implementation under test) into a
+ * {@link Counterexample}. For a failure of a random search, the callers use them in this order:
  *
- * <p>The <em>design</em> is the implementation under test, and a <em>preset</em> is a machine size with a set of
- * allowed operations.
+ * <ol>
+ *   <li>{@link #minimise} shrinks the steps.
+ *   <li>{@link #draftOf} makes a <em>draft</em> of them: a counterexample that is not yet complete.
+ *   <li>{@link #withHarmAndDescription} adds the <em>harm</em>, which is the effect that user space sees, such as lost
+ *       tags. The counterexample's {@link End} holds the harm, and any further steps that lead to it.
+ *   <li>{@link #withNameOfBug} names the counterexample, if the bug is a <em>seeded</em> one that we have planted.
+ * </ol>
  */
 public final class CounterexampleDrafts {
     /** Maximum length of a preset's name in a counterexample file. */
@@ -50,61 +54,49 @@ public final class CounterexampleDrafts {
     private CounterexampleDrafts() {}
 
     /**
-     * Makes a counterexample of a failing run whose steps the user has chosen. The run is not shrunk.
+     * Shrinks the steps, and keeps the machine's size. The shrinker may replace a step by a step of any other kind. If
+     * the given steps do not fail again, the design is not deterministic, and this method throws.
      *
-     * @param bug the id of the seeded (deliberately planted) bug that the design has, or null
-     * @throws ReferenceBug if pagetwin's own implementation fails the same steps
+     * @param identity the failure that the shrunk steps must still have
      */
-    public static Counterexample ofHandChosenSteps(
-            Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
-        ReferenceBug.throwIfReferenceFailsToo(bounds, design, run.ops());
-        Minimal minimal = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
-        Counterexample draft = Counterexample.ofFailingRun(
-                /* id= */ UNNAMED,
-                DesignField.of(design),
-                /* preset= */ "by-hand",
-                bounds,
-                compare,
-                run,
-                minimal,
-                /* source= */ "pagetwin show --serve");
-        End end = End.atFailingStep(draft, design);
-        SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
-        String title = seeded == null ? draft.title() : seeded.title();
-        return draft.withIdAndTitle(UNNAMED, title)
-                .withIdFromSteps()
-                .withBug(bug)
-                .withEnd(end)
-                .withDescription(DescriptionDraft.describe(draft.steps(), end), NO_ROOT_CAUSE);
-    }
-
-    /** A counterexample of the shrunk run, still without harm and description. {@code source} says how it was found. */
-    static Counterexample draftOf(
-            String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
-        Minimal minimal = lengthClaim(minimised, minimised.originalSteps());
-        return Counterexample.ofFailingRun(
-                id, design, presetName(preset), preset.bounds(), compare, minimised.run(), minimal, source);
-    }
-
-    /** Searches for the harm, within a budget of {@code steps}, and drafts the description. */
-    static Counterexample withHarmAndDescription(
-            Counterexample draft, Design design, Preset preset, long steps, Stop stop) {
-        Counterexample withHarm =
-                HarmSearch.withHarm(draft, design, preset, Limit.ofSteps(steps).withStopSignal(stop));
-        return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
-    }
-
-    /** Gives a counterexample the id and the title of its seeded bug. */
-    static Counterexample withNameOfBug(SeededBug bug, Counterexample draft) {
-        // The command replay looks up a file's bug in the catalogue of seeded bugs. So name the bug only if it is
-        // listed there. A file that names no bug is replayed on the design that it names.
-        boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
-        Counterexample linked = isInCatalogue ? draft.withBug(bug.id()) : draft;
-        return linked.withIdAndTitle(bug.id(), bug.title());
+    static MinimisedRun minimise(
+            Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
+        ShrinkBudget budget = ReplayCost.shrinkBudget(bounds, ops.size()).withStop(stop);
+        try {
+            return Minimiser.minimise(
+                    bounds, ops, identity, candidate -> Run.of(bounds, design, compare, candidate), budget);
+        } catch (NoFailureToShrink e) {
+            throw design.exceptionForUnrepeatedFailure();
+        }
     }
 
     /**
-     * The name of a preset in a counterexample file. If the preset combines features, only its suffixes are removed:
+     * A counterexample of the shrunk run, still without harm and description.
+     *
+     * @param preset the machine size and the set of operations with which the failure was found
+     * @param source says how the failure was found, such as "random search"
+     */
+    static Counterexample draftOf(
+            String id, String designName, Preset preset, Compare compare, MinimisedRun minimised, String source) {
+        Minimal lengthClaim = lengthClaim(minimised, minimised.originalSteps());
+        return Counterexample.ofFailingRun(
+                id, designName, presetName(preset), preset.bounds(), compare, minimised.run(), lengthClaim, source);
+    }
+
+    /**
+     * What a counterexample says about its own length, such as "5 steps, shrunk from 80". It also says that no single
+     * step can be dropped ({@code ONE_MINIMAL}), or else that shrinking ran out of budget ({@code UNFINISHED}).
+     */
+    static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
+        Minimal.Claim claim = minimised.ranOutOfBudget() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
+        int length = minimised.ops().size();
+        // Shrinking can make a run longer, because it may replace a rare call by several steps of munmap or exit.
+        Integer shrunkFrom = length > lengthBefore ? null : lengthBefore;
+        return new Minimal(length, shrunkFrom, claim);
+    }
+
+    /**
+     * The name of a preset in a counterexample file. A preset that combines features only loses its suffixes:
      * {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long, is put in kebab case
      * and truncated.
      */
@@ -117,42 +109,59 @@ public final class CounterexampleDrafts {
         return CexTextRules.toKebabCase(preset.name(), MAX_PRESET_NAME);
     }
 
+    /** Searches for the harm, within a budget of steps, and drafts the description. */
+    static Counterexample withHarmAndDescription(
+            Counterexample draft, Design design, Preset preset, long stepBudget, Stop stop) {
+        Limit limit = Limit.ofSteps(stepBudget).withStopSignal(stop);
+        Counterexample withHarm = HarmSearch.withHarm(draft, design, preset, limit);
+        return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
+    }
+
+    /** Gives a counterexample the id and the title of its seeded bug. */
+    static Counterexample withNameOfBug(SeededBug bug, Counterexample draft) {
+        // If a file has the field "bug", pagetwin replay looks that bug up in the catalogue of seeded bugs. So the
+        // field is set only for a bug that is listed there.
+        boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
+        Counterexample withBugField = isInCatalogue ? draft.withBug(bug.id()) : draft;
+        return withBugField.withIdAndTitle(bug.id(), bug.title());
+    }
+
     /**
-     * Shrinks the steps, and keeps the machine's size. The shrinker may replace a step by a step of any other kind. If
-     * the given steps do not fail again, the design is not deterministic, and this method throws.
+     * Makes a complete counterexample of a failing run whose steps the user has chosen. The run is not shrunk.
      *
-     * @param identity the failure that the shrunk steps must still have
+     * @param bugId the id of the seeded bug that the design has, or null
+     * @throws ReferenceBug if pagetwin's own implementation fails the same steps
      */
-    static MinimisedRun minimise(
-            Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
-        ShrinkBudget budget = ReplayCost.shrinkBudget(bounds, ops.size()).withStop(stop);
-        try {
-            return Minimiser.minimise(bounds, ops, identity, list -> Run.of(bounds, design, compare, list), budget);
-        } catch (NoFailureToShrink e) {
-            throw design.exceptionForUnrepeatedFailure();
-        }
+    public static Counterexample ofHandChosenSteps(
+            Design design, Compare compare, @Nullable String bugId, Bounds bounds, Run run) {
+        ReferenceBug.throwIfReferenceFailsToo(bounds, design, run.ops());
+        Minimal lengthClaim = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
+        Counterexample draft = Counterexample.ofFailingRun(
+                /* id= */ UNNAMED,
+                DesignField.of(design),
+                /* preset= */ "by-hand",
+                bounds,
+                compare,
+                run,
+                lengthClaim,
+                /* source= */ "pagetwin show --serve");
+        End end = End.atFailingStep(draft, design);
+        SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
+        String title = bug == null ? draft.title() : bug.title();
+        Counterexample named = draft.withIdAndTitle(UNNAMED, title).withIdFromSteps();
+        return named.withBug(bugId)
+                .withEnd(end)
+                .withDescription(DescriptionDraft.describe(draft.steps(), end), NO_ROOT_CAUSE);
     }
 
     /**
-     * Builds the counterexample's statement about its own length: either no single step can be dropped
-     * ({@code ONE_MINIMAL}), or shrinking ran out of budget ({@code UNFINISHED}).
+     * Returns {@code failureOfReplay}, which was found when failing steps were run again. If that is null, the design
+     * is not deterministic, and this method throws.
      */
-    static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
-        Minimal.Claim claim = minimised.ranOutOfBudget() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
-        int steps = minimised.ops().size();
-        // Shrinking can make a run longer, because it may replace a rare call by several steps of munmap or exit. The
-        // counterexample then does not record its original length.
-        return new Minimal(steps, lengthBefore < steps ? null : lengthBefore, claim);
-    }
-
-    /**
-     * Returns {@code replayed}, the failure that was found when failing steps were run again. If that is null, the
-     * design is not deterministic, and this method throws.
-     */
-    static Divergence requireFailure(@Nullable Divergence replayed, Design design) {
-        if (replayed == null) {
+    static Divergence requireFailure(@Nullable Divergence failureOfReplay, Design design) {
+        if (failureOfReplay == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
-        return replayed;
+        return failureOfReplay;
     }
 }

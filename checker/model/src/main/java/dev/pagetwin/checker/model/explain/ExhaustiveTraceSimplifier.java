@@ -22,7 +22,6 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -39,8 +38,8 @@ public final class ExhaustiveTraceSimplifier {
     /**
      * Builds a simplified counterexample from a shortest trace of the exhaustive search.
      *
-     * @param compare what is compared after each step. {@code PROGRESS} means that the trace ends in a state from which
-     *     a call cannot finish, or in which memory has leaked. This class calls both a deadlock
+     * @param compare what is compared after each step. {@code PROGRESS} means that the trace ends in a deadlock or a
+     *     memory leak
      * @param bug the seeded (deliberately planted) bug that the search was looking for, or null
      * @throws Unsupported if the trace does not fail when it is replayed from boot
      */
@@ -48,16 +47,10 @@ public final class ExhaustiveTraceSimplifier {
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         // This throws if pagetwin's own implementation fails the same steps, since the design is then not to blame.
         ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
-        // A seeded bug names the property (such as an invariant) that it breaks, and the simplified run must still
-        // break it. The exception is Compare.RESULTS, which compares only the results of steps and checks no
-        // properties.
-        List<String> mustBreak = List.of();
-        if (bug != null && bug.compare() != Compare.RESULTS) {
-            mustBreak = bug.propertiesToBreak();
-        }
+        List<String> mustBreak = propertiesToBreak(bug);
         Counterexample draft;
         if (compare == Compare.PROGRESS) {
-            draft = draftOfDeadlock(design, preset, ops);
+            draft = draftOfDeadlockOrLeak(design, preset, ops);
         } else {
             Run simplified = simplifyKeepingLength(preset, design, compare, ops, mustBreak);
             Minimal lengthClaim = new Minimal(ops.size(), /* from= */ null, Minimal.Claim.SHORTEST);
@@ -66,16 +59,25 @@ public final class ExhaustiveTraceSimplifier {
         return bug == null ? draft.withIdFromSteps() : CounterexampleDrafts.withNameOfBug(bug, draft);
     }
 
+    /** The properties, such as invariants, that a run must break in order to show this bug. */
+    private static List<String> propertiesToBreak(@Nullable SeededBug bug) {
+        // Compare.RESULTS compares only the results of steps, and checks no properties.
+        if (bug == null || bug.compare() == Compare.RESULTS) {
+            return List.of();
+        }
+        return bug.propertiesToBreak();
+    }
+
     /**
-     * Shrinks and describes a trace that ends in a deadlock. Unlike other traces, this trace may get shorter, because
-     * one of its earlier states may already be deadlocked.
+     * Shrinks and describes a trace that ends in a deadlock or a leak. Unlike other traces, this trace may get shorter,
+     * because one of its earlier states may have the problem already.
      */
-    private static Counterexample draftOfDeadlock(Design design, Preset preset, List<Op> ops) {
-        Run stalled = Run.of(preset.bounds(), design, Compare.PROGRESS, ops);
-        Divergence deadlock = CounterexampleDrafts.requireFailure(stalled.divergence(), design);
-        FailureIdentity identity = FailureIdentity.of(deadlock);
+    private static Counterexample draftOfDeadlockOrLeak(Design design, Preset preset, List<Op> ops) {
+        Run replay = Run.of(preset.bounds(), design, Compare.PROGRESS, ops);
+        Divergence failure = CounterexampleDrafts.requireFailure(replay.divergence(), design);
+        FailureIdentity identity = FailureIdentity.of(failure);
         MinimisedRun shrunk = minimiseWithinPreset(
-                preset, design, Compare.PROGRESS, stalled.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);
+                preset, design, Compare.PROGRESS, replay.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);
         Minimal lengthClaim = CounterexampleDrafts.lengthClaim(shrunk, ops.size());
         return describedDraft(design, Compare.PROGRESS, preset, shrunk.run(), lengthClaim);
     }
@@ -106,39 +108,43 @@ public final class ExhaustiveTraceSimplifier {
      */
     public static Run simplifyKeepingLength(
             Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
-        Run found = Run.of(preset.bounds(), design, compare, ops);
-        boolean tookAllSteps = found.ops().size() == ops.size();
-        // A replay that fails too early has not repeated the failure, and counts as no failure.
-        Divergence divergence = CounterexampleDrafts.requireFailure(tookAllSteps ? found.divergence() : null, design);
-        FailureIdentity identity = FailureIdentity.of(divergence).withViolatedProperties(mustBreak);
+        Run replay = Run.of(preset.bounds(), design, compare, ops);
+        Divergence failure = replay.divergence();
+        boolean tookAllSteps = replay.ops().size() == ops.size();
+        if (failure == null || !tookAllSteps) {
+            throw design.exceptionForUnrepeatedFailure();
+        }
+        FailureIdentity identity = FailureIdentity.of(failure).withViolatedProperties(mustBreak);
         MinimisedRun simplified =
                 minimiseWithinPreset(preset, design, compare, ops, identity, /* maxSteps= */ ops.size());
         // The exhaustive search has shown that no shorter run has this failure. If the simplified run has another
-        // length all the same, keep the original run.
-        return simplified.ops().size() == ops.size() ? simplified.run() : found;
+        // length all the same, keep the original steps.
+        return simplified.ops().size() == ops.size() ? simplified.run() : replay;
     }
 
     /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
     private static MinimisedRun minimiseWithinPreset(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
-        // alphabet() lists all steps that the preset allows. The shrinker may propose other steps, which are dropped
-        // before its candidate is replayed. letterOf(op) converts a step to the form in which the alphabet lists it.
-        Set<Op> enabled = new HashSet<>();
-        preset.alphabet().forEach(enabled::addAll);
+        Set<Op> stepsOfPreset = new HashSet<>();
+        preset.alphabet().forEach(stepsOfPreset::addAll);
         Bounds bounds = preset.bounds();
-        UnaryOperator<List<Op>> onlyEnabled = candidate -> candidate.stream()
-                .filter(op -> enabled.contains(Preset.letterOf(op)))
-                .toList();
         try {
             return Minimiser.minimise(
                     bounds,
                     ops,
                     identity,
-                    candidate -> Run.of(bounds, design, compare, onlyEnabled.apply(candidate)),
+                    candidate -> Run.of(bounds, design, compare, keepOnly(stepsOfPreset, candidate)),
                     ReplayCost.shrinkBudget(bounds, ops.size()),
                     maxSteps);
         } catch (NoFailureToShrink e) {
             throw design.exceptionForUnrepeatedFailure();
         }
+    }
+
+    /** Drops the steps that the preset lacks. A preset lists a step only in its basic form, such as without a race. */
+    private static List<Op> keepOnly(Set<Op> stepsOfPreset, List<Op> candidate) {
+        return candidate.stream()
+                .filter(op -> stepsOfPreset.contains(Preset.letterOf(op)))
+                .toList();
     }
 }

@@ -5,7 +5,9 @@ import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
 import dev.pagetwin.checker.model.cex.shrink.Minimiser;
+import dev.pagetwin.checker.model.cex.shrink.ShrinkBudget;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Design;
@@ -38,8 +40,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class HarmSearch {
-    /** The groups of operations that write a page, swap it out and bring it back; see {@link #focusedPreset}. */
+    /** The groups of operations that write a page, swap it out and bring it back. */
     private static final Set<String> SWAP_ROUND_TRIP = Set.of("store", "stg", "fault", "cow", "reclaim", "swap-in");
+
+    /** One attempt: the random steps that followed the failing step, and whether they did harm. */
+    private record Continuation(List<Op> ops, boolean harms) {}
 
     private final Counterexample cex;
     private final Design design;
@@ -62,82 +67,73 @@ final class HarmSearch {
     /** Returns the {@link End} for the counterexample: the further steps and their harm. Null if no harm is known. */
     private @Nullable End search(Preset preset, Limit limit) {
         boolean harmsAtOnce = End.afterFurtherSteps(cex, design, /* ops= */ List.of()) != null;
-        if (harmsAtOnce || !canContinue()) {
+        if (harmsAtOnce || replayCounterexample() == null) {
             return End.atFailingStep(cex, design);
         }
         // The attempts alternate between a few promising operations and all operations of the preset.
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
-        long steps = 0;
-        for (int seed = 0; !limit.isReached(steps); seed++) {
-            Generator generator = generators.get(seed % generators.size());
-            List<Op> ops = new ArrayList<>();
-            boolean harms = continueAtRandom(generator.randomRun(seed), ops);
-            steps += cex.steps().size() + ops.size();
-            if (harms) {
-                return shrink(ops, limit);
+        long stepsSpent = 0;
+        for (int attempt = 0; !limit.isReached(stepsSpent); attempt++) {
+            Generator generator = generators.get(attempt % generators.size());
+            Continuation continuation = continueAtRandom(generator.randomRun(/* seed= */ attempt));
+            if (continuation.harms()) {
+                return shrink(continuation.ops(), limit);
             }
+            stepsSpent += cex.steps().size() + continuation.ops().size();
         }
         return End.atFailingStep(cex, design);
     }
 
-    /**
-     * Whether further steps can follow the failure. {@link ImpactRun#of} replays the counterexample, and returns a run
-     * that can go on from the wrong state. It returns null if there is no such run, for example after a crash.
-     */
-    private boolean canContinue() {
-        return ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops()) != null;
+    /** A run that has reached the wrong state, and can go on from there. Null if it cannot, as after a crash. */
+    private @Nullable ImpactRun replayCounterexample() {
+        return ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
     }
 
     /**
-     * Returns a preset with few operations, so that random steps are more likely to touch the damaged page. Operations
-     * are grouped by kernel <em>path</em>: {@code reclaim.unmap} belongs to the path {@code reclaim}. The preset allows
-     * only the paths that the counterexample uses, and those of {@link #SWAP_ROUND_TRIP}.
+     * Returns a preset with few operations, so that random steps are more likely to touch the damaged page. It has the
+     * groups of operations that the counterexample uses, and those of {@link #SWAP_ROUND_TRIP}. An operation's group is
+     * its {@link OpKind#path}: {@code reclaim.unmap} belongs to the group {@code reclaim}.
      */
     private Preset focusedPreset(Preset preset) {
-        Set<String> paths = cex.ops().stream().map(op -> Ops.kindOf(op).path()).collect(Collectors.toSet());
-        paths.addAll(SWAP_ROUND_TRIP);
+        Set<String> groups = cex.ops().stream().map(op -> Ops.kindOf(op).path()).collect(Collectors.toSet());
+        groups.addAll(SWAP_ROUND_TRIP);
         Set<String> disabled = Ops.KINDS.stream()
-                .filter(kind -> !paths.contains(kind.path()))
+                .filter(kind -> !groups.contains(kind.path()))
                 .map(OpKind::name)
                 .collect(Collectors.toSet());
-        // Preset.MORE switches on all optional paths. The disabled operations are then taken out again.
+        // Switch on all optional groups, and then take the disabled operations out again.
         return new Preset(preset.name(), preset.theme(), cex.bounds(), Preset.MORE, disabled);
     }
 
-    /** Tries one random continuation, and returns whether it does harm. Appends its steps to {@code ops}. */
-    private boolean continueAtRandom(Generator.RandomRun randomRun, List<Op> ops) {
-        ImpactRun continuation = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
-        while (continuation != null && continuation.harm() == null && ops.size() < randomRun.length()) {
-            Op op = continuation.next(randomRun::next);
-            if (op == null) {
-                return false;
-            }
-            Result result = continuation.step(op);
-            if (result == null) {
-                // The run can no longer tell what user space expects to read, so it cannot recognise harm.
-                return false;
+    /** Replays the counterexample, and then takes random steps until one does harm or there are no more. */
+    private Continuation continueAtRandom(Generator.RandomRun randomSteps) {
+        List<Op> ops = new ArrayList<>();
+        ImpactRun run = replayCounterexample();
+        if (run == null) {
+            return new Continuation(ops, /* harms= */ false);
+        }
+        while (run.harm() == null && ops.size() < randomSteps.length()) {
+            // Both calls return null if the state has become too corrupt to tell what user space expects to read.
+            Op op = run.next(randomSteps::next);
+            if (op == null || run.step(op) == null) {
+                return new Continuation(ops, /* harms= */ false);
             }
             ops.add(op);
         }
-        return continuation != null && continuation.harm() != null;
+        return new Continuation(ops, /* harms= */ run.harm() != null);
     }
 
     /** Removes the steps of a harmful continuation that the harm does not need. */
     private End shrink(List<Op> ops, Limit limit) {
-        Run run = runForShrinker(ops);
-        Divergence harm = run.divergence();
+        Divergence harm = runForShrinker(ops).divergence();
         if (harm == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
-        Run shrunk = Minimiser.minimise(
-                        cex.bounds(),
-                        ops,
-                        FailureIdentity.of(harm),
-                        this::runForShrinker,
-                        ReplayCost.shrinkBudget(cex.bounds(), cex.steps().size() + ops.size())
-                                .withStop(limit.stop()))
-                .run();
-        End end = End.afterFurtherSteps(cex, design, shrunk.ops());
+        FailureIdentity sameHarm = FailureIdentity.of(harm);
+        int totalSteps = cex.steps().size() + ops.size();
+        ShrinkBudget budget = ReplayCost.shrinkBudget(cex.bounds(), totalSteps).withStop(limit.stop());
+        MinimisedRun shrunk = Minimiser.minimise(cex.bounds(), ops, sameHarm, this::runForShrinker, budget);
+        End end = End.afterFurtherSteps(cex, design, shrunk.run().ops());
         if (end == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
@@ -151,7 +147,8 @@ final class HarmSearch {
     private Run runForShrinker(List<Op> ops) {
         End end = End.afterFurtherSteps(cex, design, ops);
         if (end == null) {
-            return new Run(ops, Collections.nCopies(ops.size(), Result.OK), /* divergence= */ null);
+            List<Result> placeholderResults = Collections.nCopies(ops.size(), Result.OK);
+            return new Run(ops, placeholderResults, /* divergence= */ null);
         }
         List<Op> taken = end.steps().stream().map(Step::op).toList();
         Divergence harm = new Divergence(

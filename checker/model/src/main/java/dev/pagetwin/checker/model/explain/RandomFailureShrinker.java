@@ -148,9 +148,8 @@ public final class RandomFailureShrinker {
         Counterexample draft = unnamed.withMinimal(CounterexampleDrafts.lengthClaim(minimised, originalLength))
                 .withIdFromSteps();
 
-        // Stages 3 and 4. The harm search takes random steps. On a large machine those would rarely touch the failing
-        // page, so the search is skipped. It is also skipped for a long run, because each attempt replays the whole
-        // run.
+        // Stages 3 and 4. The search for harm is skipped on a large machine, where its random steps would rarely touch
+        // the failing page. It is also skipped for a long run, because each attempt replays the whole run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && draft.steps().size() <= SizeShrinker.LONG_RUN;
         long stepsForHarm = searchesHarm ? CounterexampleDrafts.MIN_STEPS_FOR_HARM : 0;
         return CounterexampleDrafts.withHarmAndDescription(draft, design, preset, stepsForHarm, stop);

@@ -46,6 +46,10 @@ public final class ShortestRunProof {
         }
         this.cex = cex;
         this.design = design;
+        this.identity = identityOfFailure(cex, design);
+    }
+
+    private static FailureIdentity identityOfFailure(Counterexample cex, Design design) {
         // A counterexample may name the seeded (deliberately planted) bug that it shows.
         String bugId = cex.bug();
         SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
@@ -55,8 +59,8 @@ public final class ShortestRunProof {
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         Divergence divergence = replayed == null ? cex.divergence() : replayed;
         // To show the same seeded bug, a shorter run must also break the properties that this bug is known to break.
-        this.identity = FailureIdentity.of(divergence)
-                .withViolatedProperties(bug != null && bug.isShownBy(divergence) ? bug.propertiesToBreak() : List.of());
+        List<String> mustBreak = bug != null && bug.isShownBy(divergence) ? bug.propertiesToBreak() : List.of();
+        return FailureIdentity.of(divergence).withViolatedProperties(mustBreak);
     }
 
     /** The settings of a search for a shorter run with the same failure. */
@@ -84,14 +88,14 @@ public final class ShortestRunProof {
         if (named != null && named.bounds().equals(cex.bounds())) {
             Set<Op> enabledSteps = new HashSet<>();
             named.alphabet().forEach(enabledSteps::addAll);
-            // A preset lists each step only in a basic form, for example without a race. letterOf gives that form.
+            // A preset lists each step only in a basic form, for example without a race.
             List<Op> basicSteps = cex.ops().stream().map(Preset::letterOf).toList();
             if (enabledSteps.containsAll(basicSteps)) {
                 return named;
             }
         }
-        // Preset.MORE switches on all optional operations, and the empty set disables none of them.
-        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.MORE, Set.of());
+        Set<String> disabledOperations = Set.of();
+        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.MORE, disabledOperations);
     }
 
     /**

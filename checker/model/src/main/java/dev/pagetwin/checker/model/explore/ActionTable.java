@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code fault va=v0} and {@code fault va=v1} are two operations of the same <em>kind</em>. The search engine knows an
  * operation only by its number, which is called its <em>action</em>.
  *
- * <p>The table also caches facts about each operation that the search needs in every state. All arrays are indexed by
+ * <p>The table also caches what the search needs to know about each operation in every state. All arrays are indexed by
  * action, and operations of one kind are adjacent.
  */
 final class ActionTable {

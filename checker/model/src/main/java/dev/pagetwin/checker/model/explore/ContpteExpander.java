@@ -34,33 +34,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * specification does not run, so a state is just a snapshot of the implementation.
  *
  * <p>The search engine first calls {@link #load} with a state. Then {@link #expand} runs each operation from this
- * <em>loaded</em> state, and reports the successors to a {@link Sink}. An {@code action} is the number of an operation.
+ * <em>loaded</em> state; an {@code action} is the number of an operation. A {@link ContpteExplainer} checks that the
+ * core allows the operation's PTE writes and TLB flushes. If so, the successor is emitted to the engine's {@link Sink}.
  *
- * <p>A {@link ContpteExplainer} must <em>explain</em> each operation: it must find steps of the core that match the
- * operation's PTE writes and TLB flushes. The core has only one bit that hardware sets, while a PTE has two. So each
- * operation is explained twice: once for the dirty bit, and once for the young bit.
- *
- * <p>The preset (the configuration of the search) may enable races. Each operation then runs again, while another CPU
- * stores to a page of a contpte block that the operation writes. The store is tried before each PTE access of the
- * operation. If the preset also enables aging (the kernel clears young bits), a load is tried in the same way.
+ * <p>If the search has races, each operation runs again, while another CPU accesses a contpte block that the operation
+ * writes. That access is tried at each of the {@link RaceMoments}.
  */
 final class ContpteExpander extends MachineExpander {
-    /**
-     * The loaded state as the core sees it, for either the dirty or the young bit.
-     *
-     * @param reader translates the kernel's page tables into the core's terms
-     * @param ptes the valid PTEs that the reader has found
-     */
-    private record CoreView(ContpteStates reader, Map<Address, Pte> ptes) {}
+    /** The loaded state's valid PTEs, and the translator that has converted them into the core's types. */
+    private record CoreView(ContpteStates translator, Map<Address, Pte> ptes) {}
 
     /** The effects of one run with a race. Of several runs with equal effects, only the first is checked. */
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
 
-    /**
-     * The specification's state at boot. To translate the kernel's state into a {@link Machine}, {@link #load} must
-     * copy a record of user space's stores from another {@code Machine}. This search ignores that record.
-     */
-    private final Machine boot;
+    /** Reading the kernel's state needs a {@link Machine} from which to copy user space's stores. They are unused. */
+    private final Machine bootMachine;
 
     private final Kernel kernel;
 
@@ -69,10 +57,13 @@ final class ContpteExpander extends MachineExpander {
 
     private final Snapshot bootSnapshot;
 
-    /** Two readers of the kernel's page tables: one for the dirty bit, one for the young bit. */
-    private final List<ContpteStates> readers = new ArrayList<>();
+    /**
+     * Hardware sets two bits in a PTE, dirty and young, but the core has only one such bit. So everything is checked
+     * twice, with one translator for each bit.
+     */
+    private final List<ContpteStates> translators = new ArrayList<>();
 
-    /** What each of the {@link #readers} has read in the loaded state. */
+    /** The loaded state according to each of the {@link #translators}. */
     private final List<CoreView> loadedViews = new ArrayList<>();
 
     private final Fingerprint key = new Fingerprint();
@@ -83,13 +74,13 @@ final class ContpteExpander extends MachineExpander {
     ContpteExpander(TieModel model, Design design) {
         super(model.settings, model.actionTable, model.cache.forAnotherWorker());
         Bounds bounds = settings.preset().bounds();
-        this.boot = Machine.boot(bounds);
+        this.bootMachine = Machine.boot(bounds);
         this.kernel = design.boot(bounds);
         this.impl = new Implementation(kernel, bounds);
         this.bootSnapshot = kernel.snapshot();
         this.loadedSnapshot = bootSnapshot;
         for (TrackedBit bit : TrackedBit.values()) {
-            readers.add(new ContpteStates(bounds, kernel.view(), bit));
+            translators.add(new ContpteStates(bounds, kernel.view(), bit));
         }
     }
 
@@ -102,20 +93,18 @@ final class ContpteExpander extends MachineExpander {
     public void load(long[] words, int from, int length) {
         loadedSnapshot = Snapshot.unpacked(words, from, length);
         kernel.restore(loadedSnapshot);
-        loaded.setMachine(impl.readState(boot));
+        loaded.setMachine(impl.readState(bootMachine));
         loadedViews.clear();
-        for (ContpteStates reader : readers) {
-            loadedViews.add(new CoreView(reader, reader.ptes()));
+        for (ContpteStates translator : translators) {
+            loadedViews.add(new CoreView(translator, translator.ptes()));
         }
     }
 
-    /**
-     * Checks the core's invariants. Between operations they do not depend on the tracked bit, so one view suffices.
-     */
+    /** Checks the core's invariants. Between operations, both views give the same answer, so the first suffices. */
     @Override
     public @Nullable String violation() {
         CoreView view = loadedViews.get(0);
-        return TieModel.coreInvariantViolation(view.reader().coreWith(view.ptes()));
+        return TieModel.coreInvariantViolation(view.translator().coreWith(view.ptes()));
     }
 
     /** Always null: this search does not look for deadlocks or leaks. */
@@ -134,7 +123,7 @@ final class ContpteExpander extends MachineExpander {
                 sink.violatingTransition(action, "throws " + e);
                 kernel.restore(loadedSnapshot);
             }
-            // Forget the race that takeAtEachMoment has recorded for this action.
+            // The next action starts without a race.
             loaded.endVariant();
         }
     }
@@ -155,47 +144,41 @@ final class ContpteExpander extends MachineExpander {
         kernel.restore(loadedSnapshot);
     }
 
-    /** Whether the racing access sets a bit in the PTE. A store does; a load does only in a preset with aging. */
+    /** Whether the racing access sets a bit in the PTE. A store does; a load does only if young bits get cleared. */
     private boolean setsBit(PteRace race) {
         return race.access() == RacingAccess.STORE
                 || (race.access() == RacingAccess.LOAD && settings.preset().isOn("age"));
     }
 
-    /**
-     * Runs an operation many times. The other CPU's access comes before the operation's first PTE write, then before
-     * the second write, and so on until there are no more writes. Then does the same for the operation's PTE reads.
-     */
+    /** Runs an operation once for each moment at which the other CPU's access could happen. */
     private void takeAtEachMoment(int action, PteRace race, Sink sink) {
-        Set<RaceOutcome> outcomes = new HashSet<>();
-        for (boolean beforeWrite : List.of(true, false)) {
-            int accessNumber = 0;
-            boolean hasRacedWithinOperation;
-            do {
-                accessNumber++;
-                Op raced = new Raced(actionTable.op(action), race.at(beforeWrite, accessNumber));
-                // Record the race, so that a report of a failure names the operation together with its race.
-                loaded.beginVariant(raced);
-                kernel.restore(loadedSnapshot);
-                impl.run(raced);
-                RaceOutcome outcome = new RaceOutcome(impl.events(), kernel.snapshot(loadedSnapshot));
-                boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
-                // Skip a race that has set no bit, or whose outcome was seen at another moment.
-                boolean isNewOutcome = hardwareSetBit && outcomes.add(outcome);
-                if (isNewOutcome) {
-                    count(ContpteTieModel.RACED, sink);
-                    emitIfExplained(action, outcome.state(), sink);
-                }
-                // If the operation makes fewer than accessNumber such accesses, the race comes after its end.
-                hasRacedWithinOperation = impl.raceOverlapped();
-            } while (hasRacedWithinOperation);
+        Set<RaceOutcome> seenOutcomes = new HashSet<>();
+        PteRace moment = RaceMoments.first(race);
+        while (moment != null) {
+            RaceOutcome outcome = runWithRace(action, moment);
+            boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
+            if (hardwareSetBit && seenOutcomes.add(outcome)) {
+                count(ContpteTieModel.RACED, sink);
+                emitIfExplained(action, outcome.state(), sink);
+            }
+            moment = RaceMoments.next(moment, impl.raceOverlapped());
         }
     }
 
-    /** Emits the state that the kernel has just reached, if the core explains how it got there. */
+    private RaceOutcome runWithRace(int action, PteRace race) {
+        Op raced = new Raced(actionTable.op(action), race);
+        // Record the race, so that a report of a failure names the operation together with its race.
+        loaded.beginVariant(raced);
+        kernel.restore(loadedSnapshot);
+        impl.run(raced);
+        return new RaceOutcome(impl.events(), kernel.snapshot(loadedSnapshot));
+    }
+
+    /** Emits the state that the kernel has just reached if the core allows how it got there, or reports a failure. */
     private void emitIfExplained(int action, Snapshot after, Sink sink) {
         for (CoreView view : loadedViews) {
             ContpteExplainer explainer = new ContpteExplainer(
-                    view.reader(), view.ptes(), loaded.currentOp(action), coreStep -> count(coreStep, sink));
+                    view.translator(), view.ptes(), loaded.currentOp(action), coreStep -> count(coreStep, sink));
             if (!explainer.explains(impl.events())) {
                 sink.violatingTransition(action, TieModel.LEAVES_THE_CORE);
                 return;

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -46,8 +47,8 @@ final class CoverageCounters {
     static final int FIRST_REVIEW_MONITOR = FIRST_MONITOR + Monitors.ALL.size();
     private static final int FIRST_LIVENESS = FIRST_REVIEW_MONITOR + Monitors.FOR_REVIEW.size();
     static final int FIRST_RACE = FIRST_LIVENESS + Liveness.values().length;
-    static final int FIRST_REJECTION = FIRST_RACE + RaceCounters.NAMES.size();
-    private static final int FIRST_OTHER = FIRST_REJECTION + Ops.KINDS.size() * REASONS;
+    private static final int FIRST_REJECTION = FIRST_RACE + RaceCounters.NAMES.size();
+    private static final int FIRST_SINGLE = FIRST_REJECTION + Ops.KINDS.size() * REASONS;
 
     /** The names of all counters. */
     static final List<String> NAMES = names();
@@ -57,34 +58,34 @@ final class CoverageCounters {
             Monitors.ALL.stream().map(monitor -> monitor.name()).collect(Collectors.toSet());
 
     /** States in which no operation changes anything. */
-    static final int STUCK_STATES = FIRST_OTHER;
+    static final int STUCK_STATES = FIRST_SINGLE;
 
     /** States at the depth limit. */
-    static final int STATES_AT_DEPTH_LIMIT = FIRST_OTHER + 1;
+    static final int STATES_AT_DEPTH_LIMIT = FIRST_SINGLE + 1;
 
     /** Failures that were ignored, because {@link ExplorationSettings#wantedFailures} asks for other failures. */
-    static final int IGNORED_FAILURES = FIRST_OTHER + 2;
+    static final int IGNORED_FAILURES = FIRST_SINGLE + 2;
 
     /** Steps in which the design made a different choice than the reference implementation. */
-    static final int STEPS_WITH_OTHER_CHOICE = FIRST_OTHER + 3;
+    static final int STEPS_WITH_OTHER_CHOICE = FIRST_SINGLE + 3;
 
     /** States for which the cheap {@link ProgressProof} did not apply, so that progress needed a search of its own. */
-    static final int PROGRESS_SEARCHED = FIRST_OTHER + 4;
+    static final int PROGRESS_SEARCHED = FIRST_SINGLE + 4;
 
     /** States in which that search for progress gave up at its limit. */
-    static final int PROGRESS_UNDECIDED = FIRST_OTHER + 5;
+    static final int PROGRESS_UNDECIDED = FIRST_SINGLE + 5;
 
     /** In a search that combines features, such as {@code swap+fork}: the states in which all act on the same page. */
-    static final int FEATURES_TOGETHER = FIRST_OTHER + 6;
+    static final int FEATURES_TOGETHER = FIRST_SINGLE + 6;
 
     /**
      * In a search whose machine was enlarged to reach a goal, such as two pages in swap at once: the states that meet
      * the goal. See {@link Widening}.
      */
-    static final int WIDENING_GOAL_MET = FIRST_OTHER + 7;
+    static final int WIDENING_GOAL_MET = FIRST_SINGLE + 7;
 
     /** The first of the counters for {@link ExplorationSettings#designConditions}, which follow {@link #NAMES}. */
-    static final int FIRST_DESIGN_CONDITION = FIRST_OTHER + 8;
+    static final int FIRST_DESIGN_CONDITION = FIRST_SINGLE + 8;
 
     private CoverageCounters() {}
 
@@ -112,6 +113,19 @@ final class CoverageCounters {
                 "together", // FEATURES_TOGETHER
                 "wide")); // WIDENING_GOAL_MET
         return List.copyOf(names);
+    }
+
+    /** Given the values of all counters, returns those for preconditions, races and rejections, by counter name. */
+    static Map<String, Long> countsByName(List<Long> counters) {
+        Map<String, Long> counts = new TreeMap<>();
+        for (int i = 0; i < FIRST_SINGLE; i++) {
+            // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
+            boolean isRejection = i >= FIRST_REJECTION;
+            if (!isRejection || counters.get(i) > 0) {
+                counts.put(NAMES.get(i), counters.get(i));
+            }
+        }
+        return counts;
     }
 
     /** Given the values of all counters, returns how often the precondition of each rule held, by the rule's name. */

@@ -39,9 +39,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Require the same result from each step.
  * </ol>
  *
- * <p>The test also finds out which kinds of id the design stores in its own data. The search needs to know that: it
- * cannot renumber ids inside the design's data, so it must keep apart any states that differ in those ids. If the
- * design's data differs between the two runs, the design stores ids of the renumbered kind.
+ * <p>The test also compares the design's own data in the two runs. If it differs, the design stores ids of the
+ * renumbered kind, such as a map by frame number. The search needs to know that. It cannot renumber ids inside the
+ * design's data, so it must keep apart any states that differ in those ids.
  */
 final class DeclaredSymmetryCheck {
     private static final int RUNS = 8;
@@ -76,7 +76,7 @@ final class DeclaredSymmetryCheck {
             List<Op> ops = steps.drawSequence();
             List<RecordedStep> original = test.runAndRecord(/* prefix= */ List.of(), ops);
             for (int kind = IdKinds.MM; kind <= IdKinds.SLOT; kind++) {
-                if (test.storesIds(kind, ops, original)) {
+                if (test.renumberingChangesDesignData(kind, ops, original)) {
                     stored.set(kind);
                 }
             }
@@ -112,7 +112,7 @@ final class DeclaredSymmetryCheck {
      *
      * @throws BadInput if a step of the renumbered run gives another result
      */
-    private boolean storesIds(int kind, List<Op> ops, List<RecordedStep> original) {
+    private boolean renumberingChangesDesignData(int kind, List<Op> ops, List<RecordedStep> original) {
         int[] newIds = randomRenumbering(kind);
         boolean isIdentity = IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id);
         if (isIdentity) {

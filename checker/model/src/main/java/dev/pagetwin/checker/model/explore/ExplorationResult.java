@@ -22,11 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the specification alone, in a <em>preset</em> (a machine size and a set of enabled operations).
  *
  * <p>Most methods read the {@link CoverageCounters} of the search, so that a report can say what a passing search has
- * not tested. For example, an operation may never have run. Or a <em>property</em> (a rule that the search checks) may
- * have the form "if A, then B", and its <em>precondition</em> A may never have held.
- *
- * <p>The search also checks <em>progress</em>: from each state, the running calls can finish, and all memory can then
- * be freed.
+ * not tested. For example, an operation may never have run.
  *
  * @param settings the settings of the search: its preset, its design, and which failures it wants to find
  * @param outcome the raw result of the search engine: how it ended, and its counts
@@ -54,9 +50,17 @@ public record ExplorationResult(
         return violation != null && violation.ofProgress() ? Compare.PROGRESS : settings.compare();
     }
 
+    /** The depth of the deepest state. */
+    public int depth() {
+        // The search is breadth-first, and has one level of states for each depth, starting with depth 0.
+        return outcome.levels().size() - 1;
+    }
+
+    // ---- progress: from each state, the running calls can finish, and all memory can then be freed
+
     /**
-     * The number of states that have tested a progress property. A state with work in progress tests that its calls can
-     * finish. A state without work in progress tests that all memory can be freed.
+     * The number of states that have tested one half of progress. A state with a running call tests that its calls can
+     * finish. Any other state tests that all memory can be freed.
      */
     public long statesThatTested(Liveness property) {
         return counter(CoverageCounters.indexOfProgressProperty(property));
@@ -83,11 +87,7 @@ public record ExplorationResult(
         return isExhausted() && ignoredFailures() == 0 && statesWithProgressUndecided() == 0;
     }
 
-    /** The depth of the deepest state. */
-    public int depth() {
-        // The search is breadth-first, and has one level of states for each depth, starting with depth 0.
-        return outcome.levels().size() - 1;
-    }
+    // ---- single counters
 
     /** The number of states in which no operation changes anything. */
     public long stuckStates() {
@@ -161,30 +161,23 @@ public record ExplorationResult(
         return outcome.counters().get(number);
     }
 
+    // ---- coverage, by name
+
     /**
      * Coverage counts by name: how often each precondition held, each race occurred, and each operation was rejected
      * for each reason.
      */
     public Map<String, Long> coverageCounts() {
-        Map<String, Long> counts = new TreeMap<>();
-        // The counters for preconditions and races come first, and then those for rejections. STUCK_STATES is the first
-        // counter after them.
-        int endOfRejections = CoverageCounters.STUCK_STATES;
-        for (int i = 0; i < endOfRejections; i++) {
-            // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
-            boolean isRejection = i >= CoverageCounters.FIRST_REJECTION;
-            if (!isRejection || counter(i) > 0) {
-                counts.put(CoverageCounters.NAMES.get(i), counter(i));
-            }
-        }
-        return counts;
+        return CoverageCounters.countsByName(outcome.counters());
     }
 
-    /** The execution count of each operation in the preset. */
+    /** How often each of the preset's operations ran, with any arguments. A key is a name such as {@code fault}. */
     public Map<String, Long> countsByOperation() {
-        Map<String, Long> taken = new TreeMap<>();
-        forEachAction((kind, op, count) -> taken.merge(kind.name(), count, Long::sum));
-        return taken;
+        Map<String, Long> counts = new TreeMap<>();
+        for (OpCount opCount : opCounts()) {
+            counts.merge(opCount.kind().name(), opCount.count(), Long::sum);
+        }
+        return counts;
     }
 
     /** The preset's operations that never ran. */
@@ -195,24 +188,26 @@ public record ExplorationResult(
     /** Argument values never covered, such as {@code fault page=none}, for operations that did run. */
     public List<String> argumentsNeverTaken() {
         Set<String> neverTaken = Set.copyOf(operationsNeverTaken());
-        Map<String, Long> taken = new TreeMap<>();
-        forEachAction((kind, op, count) -> {
-            for (OpKind.Arg arg : kind.args()) {
-                if (!neverTaken.contains(kind.name())) {
-                    String argumentWithValue = Preset.text(kind, arg, op);
-                    taken.merge(argumentWithValue, count, Long::sum);
-                }
+        Map<String, Long> counts = new TreeMap<>();
+        for (OpCount opCount : opCounts()) {
+            OpKind kind = opCount.kind();
+            if (neverTaken.contains(kind.name())) {
+                continue;
             }
-        });
-        return namesWithZeroCount(taken);
+            for (OpKind.Arg arg : kind.args()) {
+                String argumentWithValue = Preset.text(kind, arg, opCount.op());
+                counts.merge(argumentWithValue, opCount.count(), Long::sum);
+            }
+        }
+        return namesWithZeroCount(counts);
     }
 
-    /** How often the precondition of each property held. */
+    /** For each rule of the form "if A, then B" that the search checks, how often its precondition A held. */
     public Map<String, Long> countsByPrecondition() {
         return CoverageCounters.countsByPrecondition(outcome.counters());
     }
 
-    /** Properties whose precondition never held, so that they passed vacuously. */
+    /** The rules whose precondition never held, so that they passed vacuously. */
     public List<String> preconditionsNeverMet() {
         Map<String, Long> counts = countsByPrecondition();
         boolean searchesSpecificationAlone = settings.design() == null;
@@ -264,24 +259,21 @@ public record ExplorationResult(
         return neverCounted;
     }
 
-    /** Receives an operation, its kind and its execution count. */
-    private interface ActionVisitor {
-        void visit(OpKind kind, Op op, long count);
-    }
+    /** How often an operation ran with one combination of arguments, such as {@code munmap mm=A va=v0 len=1}. */
+    private record OpCount(OpKind kind, Op op, long count) {}
 
-    /**
-     * Visits each <em>action</em>: an operation of the preset with one combination of arguments. The preset's alphabet
-     * lists the actions, and the engine numbers them in that order.
-     */
-    private void forEachAction(ActionVisitor visitor) {
+    private List<OpCount> opCounts() {
+        List<OpCount> opCounts = new ArrayList<>();
         List<List<Op>> opsByKind = settings.preset().alphabet();
+        // The engine calls each combination an "action", and numbers the actions in this order.
         int action = 0;
         for (int kind = 0; kind < opsByKind.size(); kind++) {
             for (Op op : opsByKind.get(kind)) {
-                visitor.visit(
-                        Ops.KINDS.get(kind), op, outcome.actions().get(action).taken());
+                long count = outcome.actions().get(action).taken();
+                opCounts.add(new OpCount(Ops.KINDS.get(kind), op, count));
                 action++;
             }
         }
+        return opCounts;
     }
 }

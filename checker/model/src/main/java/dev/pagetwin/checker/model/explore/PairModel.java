@@ -32,11 +32,7 @@ public final class PairModel implements Model {
     private final List<String> actions;
     private final List<String> counters;
 
-    /**
-     * The states in which the implementation was recently compared with the specification. A step that reaches one of
-     * them again skips that comparison. It also skips symmetry reduction, which renumbers the ids of a state in a
-     * standard order.
-     */
+    /** The states in which the implementation was compared with the specification already. All threads share it. */
     private final CheckedStateCache checkedStates;
 
     /**

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.QuickChecks;
 
 /**
- * The objects of one search thread that a {@link PairExpander} shares with its {@link PairStepJudge} and its
- * {@link RacedStepRunner}.
+ * The objects of one search thread that a {@link PairExpander} shares with its helpers, such as
+ * {@link PairStepRunner} and {@link PairStepJudge}.
  *
  * @param loaded the specification's half of the state that is being expanded
  * @param kernel the implementation's half of that state

@@ -18,14 +18,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Judges a step that the design (the implementation under test) has just taken in an exhaustive search. If the step is
  * correct, emits the successor state to the search engine's {@link Sink}. Otherwise reports the failure there. Each
- * step starts from the <em>loaded</em> state, and its {@code action} is the number of its operation. There are two
- * tiers:
+ * step starts from the <em>loaded</em> state, and its {@code action} is the number of its operation.
  *
  * <ol>
- *   <li>{@link #emitIfQuickChecksPass} accepts nearly all steps cheaply.
- *   <li>{@link #judgeInFull} gives any other step to the {@link StepChecker}, which either describes the failure or
- *       accepts the step as a <em>refinement</em>: the design has made a different choice than the specification, but
- *       a safe one. Only some modes of comparison allow refinement.
+ *   <li>The caller first tries {@link #emitIfQuickChecksPass}, which accepts nearly all steps cheaply.
+ *   <li>Any other step goes to {@link #judgeInFull}, which describes the failure. But some searches allow
+ *       <em>refinement</em>: the design may make a different choice than the specification, if that is safe. The full
+ *       check may then accept the step after all.
  * </ol>
  */
 final class PairStepJudge {
@@ -44,18 +43,11 @@ final class PairStepJudge {
     /** Evaluates the rules for {@link #checker}, and remembers for coverage which of them applied to the last step. */
     private final Oracle oracleOfChecker = new Oracle();
 
-    /**
-     * Whether some step has changed the loaded state, or was not accepted by the quick checks. If this is still false
-     * after all steps, the state counts as stuck.
-     */
-    private boolean hasSeenChange;
+    /** True as long as no step has changed the loaded state, or has failed the quick checks. */
+    private boolean isStateStuck;
 
-    /**
-     * The specification's state after the current step, if the quick checks found that the implementation does not
-     * match it; otherwise null. {@link #acceptRefined} repeats that comparison, to detect a design that is not
-     * deterministic.
-     */
-    private @Nullable Machine stateRefusedByQuickChecks;
+    /** The successor in the specification that the quick checks have just failed to find in the kernel, or null. */
+    private @Nullable Machine mismatchedState;
 
     /** @param search the parts of the search that this judge shares with its expander */
     PairStepJudge(PairSearchParts search, Design design, PairEmitter emitter) {
@@ -75,62 +67,80 @@ final class PairStepJudge {
         this.checker = new StepChecker(search.impl(), compare, oracleOfChecker);
     }
 
-    void setHasSeenChange(boolean value) {
-        hasSeenChange = value;
-    }
-
-    boolean hasSeenChange() {
-        return hasSeenChange;
-    }
-
     /** Emits the initial state without comparing the two models. A mismatch shows after the first step from it. */
     void emitInitialState(Machine spec, Snapshot snapshot, Sink sink) {
         emitter.encode(spec, snapshot);
         emitter.emitAndCache(MachineExpander.ACTION_OF_INITIAL_STATE, emitter.lookUpInCache(), sink);
     }
 
+    /** Call this before the first step from each state. The state counts as stuck until a step changes it. */
+    void beginState() {
+        isStateStuck = true;
+    }
+
+    void markStateNotStuck() {
+        isStateStuck = false;
+    }
+
+    boolean isStateStuck() {
+        return isStateStuck;
+    }
+
+    // ---- the quick checks
+
     /**
      * Emits the state after a step that the implementation has just taken. Returns false if the specification and the
      * implementation differ, or the step breaks an invariant.
      *
-     * @param allowed the outcome of the step in the specification
+     * @param expected the outcome of the step in the specification
      */
-    boolean emitIfQuickChecksPass(int action, Outcome allowed, Sink sink) {
-        if (!settings.trustsSpecification() && breaksInvariant(action, allowed, sink)) {
+    boolean emitIfQuickChecksPass(int action, Outcome expected, Sink sink) {
+        if (checksInvariants() && breaksInvariant(action, expected, sink)) {
             return false;
         }
-        Machine spec = allowed.machine();
-        // Where several PTEs share a TLB entry, the design may mark more of them dirty than the specification does.
-        // Copy those extra bits. The result is spec itself if there are none, and null if the design throws.
-        Machine next = quick.withSpreadDirtyBits(spec);
-        if (next == null) {
+        Machine successor = withDirtyBitsOfKernel(expected.machine());
+        if (successor == null) {
             return false;
         }
-        boolean hasExtraDirtyBits = next != spec;
-        if (hasExtraDirtyBits) {
-            restartSearchIfInvariantsAreSkipped();
-        }
-        Snapshot after = kernel.currentSnapshot();
-        // Apart from the extra dirty bits, the implementation must match the specification's own state.
-        if (hasExtraDirtyBits && !quick.passesTolerantCheck(spec)) {
+        Snapshot snapshot = kernel.currentSnapshot();
+        // Apart from the added dirty bits, the implementation must match the specification's own state.
+        boolean hasAddedDirtyBits = successor != expected.machine();
+        if (hasAddedDirtyBits && !quick.passesTolerantCheck(expected.machine())) {
             return false;
         }
-        boolean isKernelUnchanged = kernel.isLoadedSnapshot(after);
+        boolean isKernelUnchanged = kernel.isLoadedSnapshot(snapshot);
         kernel.setMayHaveChanged(!isKernelUnchanged);
-        boolean isUnchanged = isKernelUnchanged && (next == loaded.machine() || next.equals(loaded.machine()));
-        // The kernel keeps some counters for speed, such as its number of PMD mappings. Snapshots omit these counters,
-        // so they need a check of their own.
-        if (isUnchanged && quick.hasCorrectCounters()) {
+        // A snapshot omits the counters that the kernel keeps for speed, such as its number of PMD mappings. So these
+        // need a check of their own.
+        if (isKernelUnchanged && isLoadedMachine(successor) && quick.hasCorrectCounters()) {
             // The action leads back to the loaded state, so there is no successor to emit.
             sink.selfLoop(action);
             return true;
         }
-        hasSeenChange = hasSeenChange || !actionTable.onlyObserves(action);
-        return emitIfStatesAgree(action, next, after, sink);
+        if (!actionTable.onlyObserves(action)) {
+            markStateNotStuck();
+        }
+        return emitIfStatesAgree(action, successor, snapshot, sink);
     }
 
-    private boolean breaksInvariant(int action, Outcome allowed, Sink sink) {
-        TakenStep step = new TakenStep(loaded.machine(), loaded.currentOp(action), allowed);
+    /**
+     * Where several PTEs share a TLB entry, the design may mark more of them dirty than the specification does. Returns
+     * {@code spec} with those bits added, or {@code spec} itself if there are none. Returns null if the design throws.
+     */
+    private @Nullable Machine withDirtyBitsOfKernel(Machine spec) {
+        Machine withDirtyBits = quick.withSpreadDirtyBits(spec);
+        if (withDirtyBits != null && withDirtyBits != spec) {
+            restartSearchIfInvariantsAreSkipped();
+        }
+        return withDirtyBits;
+    }
+
+    private boolean isLoadedMachine(Machine spec) {
+        return spec == loaded.machine() || spec.equals(loaded.machine());
+    }
+
+    private boolean breaksInvariant(int action, Outcome expected, Sink sink) {
+        TakenStep step = new TakenStep(loaded.machine(), loaded.currentOp(action), expected);
         return !coverage.invariantsBrokenBy(step, sink).isEmpty();
     }
 
@@ -143,7 +153,7 @@ final class PairStepJudge {
         boolean wasComparedBefore = emitter.lookUpInCache();
         boolean statesAgree = wasComparedBefore ? quick.hasCorrectCounters() : implementationMatches(spec);
         if (!statesAgree) {
-            stateRefusedByQuickChecks = wasComparedBefore ? null : spec;
+            mismatchedState = wasComparedBefore ? null : spec;
             return false;
         }
         emitter.emitAndCache(action, wasComparedBefore, sink);
@@ -157,87 +167,89 @@ final class PairStepJudge {
             return quick.passesTolerantCheck(after);
         }
         // If refinement is allowed, only an exact match passes quickly. Any other state is left to judgeInFull.
-        return settings.trustsSpecification()
-                ? quick.passesExactCheck(after)
-                : quick.passesExactCheckAndInvariants(after);
+        return checksInvariants() ? quick.passesExactCheckAndInvariants(after) : quick.passesExactCheck(after);
     }
 
-    /**
-     * Clears {@link #stateRefusedByQuickChecks}. A step with a race may have several allowed outcomes. If one outcome
-     * does not match, {@link RacedStepRunner} calls this before it tries the next.
-     */
-    void forgetRefusedState() {
-        stateRefusedByQuickChecks = null;
+    /** Call this before the quick checks try the same step against another of its allowed outcomes. */
+    void forgetMismatch() {
+        mismatchedState = null;
     }
 
+    // ---- the full check
+
     /**
-     * Judges a step that the quick checks did not accept, with the full checker. If refinement allows the step, emits
-     * its successor and returns true. Otherwise returns false, and reports the failure unless the search asks only for
-     * other failures.
+     * Judges a step that the quick checks did not accept. If refinement allows the step, emits its successor and
+     * returns true. Otherwise reports the failure and returns false.
      */
     boolean judgeInFull(int action, Sink sink) {
         restartSearchIfInvariantsAreSkipped();
-        Machine refusedState = stateRefusedByQuickChecks;
-        stateRefusedByQuickChecks = null;
+        Machine mismatched = mismatchedState;
+        forgetMismatch();
         Op op = loaded.currentOp(action);
-        Divergence divergence;
-        if (allowsRefinement) {
-            // Judge the step from its recorded result, without running it again.
-            JudgedStep refined = quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
-            divergence = refined.divergence();
-            if (divergence == null) {
-                acceptRefined(action, refined, refusedState, sink);
-                return true;
-            }
-        } else {
-            // Run the step again from the loaded state, so that the full checker can describe the failure.
+        JudgedStep judged = allowsRefinement ? judgeRecordedResult(op) : runAgainAndJudge(op);
+        Divergence failure = judged.divergence();
+        if (failure != null) {
+            report(action, failure, sink);
             kernel.restore();
-            divergence =
-                    checker.step(op, loaded.machine(), loaded.successorDepth()).divergence();
+            return false;
         }
-        // The quick checks have refused the step. If it now passes, the design is not deterministic.
-        if (divergence == null) {
+        if (!allowsRefinement) {
+            // The step has failed in its first run and passed in its second, so the design is not deterministic.
             throw design.exceptionForUnrepeatedFailure();
         }
+        countAndEmitRefinement(action, judged, sink);
+        if (mismatched != null && implementationMatches(mismatched)) {
+            // The quick checks now accept what they refused: the design has given two answers in one state.
+            throw design.exceptionForUnrepeatedFailure();
+        }
+        kernel.restore();
+        return true;
+    }
+
+    private JudgedStep judgeRecordedResult(Op op) {
+        return quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
+    }
+
+    private JudgedStep runAgainAndJudge(Op op) {
+        kernel.restore();
+        return checker.step(op, loaded.machine(), loaded.successorDepth());
+    }
+
+    /** Reports a failure, unless the search asks only for other failures. */
+    private void report(int action, Divergence divergence, Sink sink) {
         if (settings.wantedFailures().test(divergence)) {
             sink.violatingTransition(action, divergence.failure().verdict());
         } else {
             sink.count(CoverageCounters.IGNORED_FAILURES);
         }
-        kernel.restore();
-        return false;
     }
 
-    /** Counts and emits a step that only refinement accepts, and returns the kernel to the loaded state. */
-    private void acceptRefined(int action, JudgedStep refined, @Nullable Machine refusedState, Sink sink) {
+    private void countAndEmitRefinement(int action, JudgedStep step, Sink sink) {
         // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the step.
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         // Unless the step had a race or an added allocation failure, it may help to prove that calls can finish.
         if (!loaded.isTakingVariant()) {
-            progressProof.noteStep(
-                    loaded.machine(), action, refined.outcome().machine());
+            progressProof.noteStep(loaded.machine(), action, step.outcome().machine());
         }
-        if (refined.differsFromReference()) {
+        if (step.differsFromReference()) {
             sink.count(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
         }
-        Snapshot snapshot = kernel.currentSnapshot();
-        emitter.encode(refined.outcome().machine(), snapshot);
+        emitter.encode(step.outcome().machine(), kernel.currentSnapshot());
         // The cache holds only states that the quick checks have accepted.
         emitter.emitWithoutCaching(action, sink);
-        if (refusedState != null && implementationMatches(refusedState)) {
-            // The quick checks now accept what they refused: the design has given two answers in one state.
-            throw design.exceptionForUnrepeatedFailure();
-        }
-        kernel.restore();
+    }
+
+    /** A search may skip the invariants, because the specification's own states are known to satisfy them. */
+    private boolean checksInvariants() {
+        return !settings.trustsSpecification();
     }
 
     /**
-     * A search may skip the invariants, because the specification's own states are known to satisfy them. That is no
-     * longer valid once the design reaches a state that the specification alone would not. The exception then makes
-     * {@link Exploration} start again with the invariants on.
+     * Call this if the design may have reached a state that the specification alone would not. Such a state needs the
+     * invariants, so the exception makes {@link Exploration} start again with them.
      */
     private void restartSearchIfInvariantsAreSkipped() {
-        if (settings.trustsSpecification()) {
+        if (!checksInvariants()) {
             throw new Exploration.DesignDiffers();
         }
     }

@@ -68,6 +68,7 @@ public final class BufferHooks extends Mte {
         byte[] buffer = env().allocateTagStorage();
         if (buffer != null) {
             env().readTags(pfn, buffer);
+            // Free the slot's old buffer, if it has one.
             swapInvalidatePage(slot);
             buffers.put(slot, buffer);
         }
@@ -119,7 +120,7 @@ public final class BufferHooks extends Mte {
                 return false;
             }
             for (PageFlag flag : PageFlag.values()) {
-                if (env().has(last, flag) != has(spec, Pfn.of(last), flag)) {
+                if (env().has(last, flag) != hasInSpecification(spec, Pfn.of(last), flag)) {
                     return false;
                 }
             }
@@ -127,8 +128,7 @@ public final class BufferHooks extends Mte {
         return true;
     }
 
-    /** Whether the page has this flag according to the specification. */
-    private static boolean has(Machine m, Pfn page, PageFlag flag) {
+    private static boolean hasInSpecification(Machine m, Pfn page, PageFlag flag) {
         Folio folio = m.folio(page);
         Pfn head = m.head(page);
         return switch (flag) {

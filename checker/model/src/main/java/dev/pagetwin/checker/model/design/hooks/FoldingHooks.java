@@ -52,8 +52,8 @@ public final class FoldingHooks implements PageTableHooks {
         // common() is the PTE without its young, dirty and contiguous bits.
         boolean onlyGainsFlags = !PteCodec.isCont(old) && PteCodec.common(old) == PteCodec.common(pte);
         if (onlyGainsFlags) {
-            long found = env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte));
-            if (found == old) {
+            long previous = env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte));
+            if (previous == old) {
                 env.flushLocal(mm, va, /* count= */ 1);
                 return;
             }
@@ -67,8 +67,8 @@ public final class FoldingHooks implements PageTableHooks {
             convert(mm, blockOf(va), PteCodec::withoutCont);
         }
         long pte = env.read(mm, va);
-        // managesDirty() says whether the hardware sets dirty bits itself.
-        if (!env.managesDirty()) {
+        boolean hardwareSetsDirtyBits = env.managesDirty();
+        if (!hardwareSetsDirtyBits) {
             env.write(mm, va, PteCodec.NONE);
             return pte;
         }
@@ -89,7 +89,7 @@ public final class FoldingHooks implements PageTableHooks {
         }
     }
 
-    /** An invariant: the methods of {@code env} describe the CPU and the folios as the specification does. */
+    /** An invariant: the services (the methods of {@code env}) describe the CPU and the folios correctly. */
     @Always
     boolean servicesDescribeTheMachine(Machine spec) {
         Cpu cpu = spec.bounds().profile().cpu();

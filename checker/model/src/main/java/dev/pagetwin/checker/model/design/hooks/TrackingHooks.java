@@ -12,6 +12,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -25,16 +26,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the page tables, the allocated frames and the swap slots, which it updates only from the arguments of its hooks.
  * After each step, the two {@code @Always} invariants compare that copy with the specification. So a missing hook call
  * or a wrong argument is a failure, even for a hook that arm64 does not need.
+ *
+ * <p>The shadow copy stores what a PTE points to as one number, the PTE's <em>target</em>:
+ *
+ * <ul>
+ *   <li>0, 1, 2 and so on for the frame that the PTE maps, or that is being migrated;
+ *   <li>-1 for an empty PTE, and for a PTE of the zero page, which no hook reports;
+ *   <li>-2, -3, -4 and so on for a swap entry of slot 0, 1, 2.
+ * </ul>
  */
 public final class TrackingHooks extends MteSwapTags {
-    /**
-     * The shadow copy keeps one number for each PTE, called its <em>target</em>. A target of 0 or more is the frame
-     * that the PTE maps or migrates. A target of -2 or less is a swap slot. This value, -1, is the target of an empty
-     * PTE. A PTE for the zero page has this target too, because no hook reports such a PTE.
-     */
+    /** The target of an empty PTE. */
     private static final int NOTHING = -1;
 
-    /** The target of a swap entry for slot 0. Slot 1 is -3, slot 2 is -4, and so on; see {@link #slotTarget}. */
+    private static final int NO_SHMEM_PAGE = -1;
+
+    /** The target of a swap entry for slot 0. */
     private static final int FIRST_SLOT = -2;
 
     /** The target of each PTE. All arrays and bit sets about PTEs are indexed by {@link #index}. */
@@ -49,15 +56,10 @@ public final class TrackingHooks extends MteSwapTags {
     /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
     private final BitSet lazyFree = new BitSet();
 
-    /** For each PTE, the offset of the shmem page that it mapped after the previous step, or {@link #NOTHING}. */
+    /** For each PTE, the file offset of the shmem page that it mapped after the previous step. */
     private int[] shmemOffsets = {};
 
-    /**
-     * For each PTE, the target that it had before a hook changed it in this step, or {@link #NOTHING}. This is needed
-     * for contpte. A hook first reports that a PTE is going to change. The kernel then <em>unfolds</em> the PTE's
-     * block: it rewrites each PTE without the contiguous bit. So it calls {@link #setPte} with the old target, and the
-     * shadow copy must ignore that call.
-     */
+    /** For each PTE, its target before a hook changed it in this step, or {@link #NOTHING}. */
     private int[] oldTargets = {};
 
     /** The address spaces that exist. */
@@ -79,20 +81,23 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void initNewContext(int mm) {
-        // Allocate the arrays for the first address space, when the machine's size is known: mms() address spaces with
-        // vas() pages each.
         if (targets.length == 0) {
-            Geometry geometry = env().geometry();
-            targets = new int[geometry.mms() * geometry.vas()];
-            shmemOffsets = new int[targets.length];
-            oldTargets = new int[targets.length];
-            Arrays.fill(targets, NOTHING);
-            Arrays.fill(oldTargets, NOTHING);
+            allocateArrays();
         }
         alive.set(mm);
         // Assume a fork. If there is none, hooksReportEachPte clears the bit after this step.
         beingForked.set(mm);
         copied.clear(index(mm, 0), index(mm + 1, 0));
+    }
+
+    /** Gives the arrays an element for each virtual page of each address space. */
+    private void allocateArrays() {
+        Geometry geometry = env().geometry();
+        targets = new int[geometry.mms() * geometry.vas()];
+        shmemOffsets = new int[targets.length];
+        oldTargets = new int[targets.length];
+        Arrays.fill(targets, NOTHING);
+        Arrays.fill(oldTargets, NOTHING);
     }
 
     @Override
@@ -104,15 +109,22 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void setPte(int mm, int va, long newPte) {
-        // cont() is the number of PTEs in a contpte block, and 1 without contpte.
-        boolean hasContpte = env().geometry().cont() != 1;
-        boolean isRewriteByUnfold = hasContpte && oldTargets[index(mm, va)] == targetOf(newPte);
-        if (!isRewriteByUnfold) {
+        if (!isRewriteByUnfold(mm, va, newPte)) {
             boolean holdsSwapEntry = targets[index(mm, va)] <= FIRST_SLOT;
             require(!holdsSwapEntry, "setPte over a swap entry without restoreOne");
             recordPte(mm, va, newPte);
         }
         super.setPte(mm, va, newPte);
+    }
+
+    /**
+     * Whether a call of {@link #setPte} only repeats the PTE's old target. For example, {@link #zapPte} reports that a
+     * PTE of a contpte block is going to be cleared. Before it clears the PTE, the kernel unfolds the block: it sets
+     * each PTE again, without the contiguous bit. That must not bring the PTE back into the shadow copy.
+     */
+    private boolean isRewriteByUnfold(int mm, int va, long newPte) {
+        int ptesPerBlock = env().geometry().cont();
+        return ptesPerBlock != 1 && oldTargets[index(mm, va)] == targetOf(newPte);
     }
 
     @Override
@@ -225,13 +237,16 @@ public final class TrackingHooks extends MteSwapTags {
         }
         return spec.bounds().slotIds().stream()
                 .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
-                .allMatch(slot -> {
-                    boolean isOutsideSwapCache = spec.cachedAt(slot) == null;
-                    boolean cacheAgrees = onlyOnDevice.get(slot.index()) == isOutsideSwapCache;
-                    // A slot is "claimed" while a swap-in that bypasses the swap cache is using it. That swap-in must
-                    // have called swapSlotRead.
-                    return cacheAgrees && (readFromDevice.get(slot.index()) || !spec.claimed(slot));
-                });
+                .allMatch(slot -> shadowSlotMatches(spec, slot));
+    }
+
+    private boolean shadowSlotMatches(Machine spec, SlotId slot) {
+        boolean isOutsideSwapCache = spec.cachedAt(slot) == null;
+        if (onlyOnDevice.get(slot.index()) != isOutsideSwapCache) {
+            return false;
+        }
+        // A swap-in that bypasses the swap cache "claims" its slot. That swap-in must have called swapSlotRead.
+        return readFromDevice.get(slot.index()) || !spec.claimed(slot);
     }
 
     /**
@@ -257,13 +272,9 @@ public final class TrackingHooks extends MteSwapTags {
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
                 int pteIndex = index(id.index(), va.index());
-                // If the parent's page is pinned, fork gives the child an exclusive copy, and does not call copyPte.
-                // Note that now. The copy may be swapped out before the fork ends, and could then not be recognised.
-                if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
-                    copied.set(pteIndex);
-                }
-                boolean lacksCopyPteCall = pte != null && beingForked.get(id.index()) && !copied.get(pteIndex);
-                agrees &= shadowPteMatches(spec, pteIndex, pte) && !lacksCopyPteCall;
+                agrees &= forkHasReportedPte(spec, id, pteIndex, pte);
+                clearIfRemovedWithoutHook(spec, pteIndex, pte);
+                agrees &= shadowPteMatches(pteIndex, pte);
                 prepareForNextStep(spec, pteIndex, pte);
             }
             beingForked.set(id.index(), spec.beingForked(id));
@@ -271,24 +282,35 @@ public final class TrackingHooks extends MteSwapTags {
         return agrees;
     }
 
-    /** Forgets the PTE's old target, and notes whether the PTE maps a shmem page or an {@code MADV_FREE} page. */
-    private void prepareForNextStep(Machine spec, int pteIndex, @Nullable Pte pte) {
-        oldTargets[pteIndex] = NOTHING;
-        if (pte instanceof Pte.Present entry) {
-            Offset offset = spec.file().offsetOf(entry.page());
-            shmemOffsets[pteIndex] = offset == null ? NOTHING : offset.index();
-            lazyFree.set(pteIndex, spec.folio(entry.page()).lazyFree());
-        } else {
-            shmemOffsets[pteIndex] = NOTHING;
-            lazyFree.clear(pteIndex);
+    /** False if a running fork has given the child this PTE, and has left out a call of {@link #copyPte}. */
+    private boolean forkHasReportedPte(Machine spec, MmId child, int pteIndex, @Nullable Pte pte) {
+        // If the parent's page is pinned, fork gives the child an exclusive copy, and need not call copyPte. Note that
+        // now. The copy may be swapped out before the fork ends, and could then not be recognised.
+        if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
+            copied.set(pteIndex);
         }
+        return pte == null || !beingForked.get(child.index()) || copied.get(pteIndex);
     }
 
     /**
-     * Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. Clears the shadow PTE
-     * if the kernel was allowed to remove that PTE without calling a hook.
+     * Clears a shadow PTE in the three cases for which there is no hook: the kernel has mapped the zero page, reclaimed
+     * an {@code MADV_FREE} page, or unmapped a shmem page that stays in its file.
      */
-    private boolean shadowPteMatches(Machine spec, int pteIndex, @Nullable Pte pte) {
+    private void clearIfRemovedWithoutHook(Machine spec, int pteIndex, @Nullable Pte pte) {
+        if (pte instanceof Pte.Present || pte instanceof Pte.Migration || pte instanceof Pte.Swap) {
+            return;
+        }
+        int offset = shmemOffsets[pteIndex];
+        boolean isStillInFile = offset != NO_SHMEM_PAGE
+                && offset < spec.bounds().offsets()
+                && spec.file().entries().has(Offset.of(offset));
+        if (pte instanceof Pte.Zero || lazyFree.get(pteIndex) || isStillInFile) {
+            targets[pteIndex] = NOTHING;
+        }
+    }
+
+    /** Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. */
+    private boolean shadowPteMatches(int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry) {
             return targets[pteIndex] == entry.page().index() && exposesTags.get(pteIndex) == entry.exposesTags();
         }
@@ -298,17 +320,23 @@ public final class TrackingHooks extends MteSwapTags {
         if (pte instanceof Pte.Swap entry) {
             return targets[pteIndex] == slotTarget(entry.slot().index());
         }
-        // In the specification, the PTE is empty or maps the zero page. Normally a hook has reported that. But the
-        // kernel calls no hook when it maps the zero page, reclaims an MADV_FREE page, or unmaps a shmem page that
-        // stays in its file.
-        boolean isStillInFile = shmemOffsets[pteIndex] != NOTHING
-                && shmemOffsets[pteIndex] < spec.bounds().offsets()
-                && spec.file().entries().has(Offset.of(shmemOffsets[pteIndex]));
-        if (pte instanceof Pte.Zero || lazyFree.get(pteIndex) || isStillInFile) {
-            targets[pteIndex] = NOTHING;
-        }
         return targets[pteIndex] == NOTHING;
     }
+
+    /** Forgets the PTE's old target, and notes whether the PTE maps a shmem page or an {@code MADV_FREE} page. */
+    private void prepareForNextStep(Machine spec, int pteIndex, @Nullable Pte pte) {
+        oldTargets[pteIndex] = NOTHING;
+        if (pte instanceof Pte.Present entry) {
+            Offset offset = spec.file().offsetOf(entry.page());
+            shmemOffsets[pteIndex] = offset == null ? NO_SHMEM_PAGE : offset.index();
+            lazyFree.set(pteIndex, spec.folio(entry.page()).lazyFree());
+        } else {
+            shmemOffsets[pteIndex] = NO_SHMEM_PAGE;
+            lazyFree.clear(pteIndex);
+        }
+    }
+
+    // ---- reading and writing the shadow PTEs
 
     /** Records a PTE's new value in the shadow copy. */
     private void recordPte(int mm, int va, long pte) {

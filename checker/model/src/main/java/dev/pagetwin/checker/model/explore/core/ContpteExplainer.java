@@ -20,22 +20,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks that the PTE writes and TLB flushes of one kernel operation follow {@link ContpteBlocks}, the small
- * specification (core) of contiguous PTEs. It translates each event, in order, into steps of the core. The operation is
- * <em>explained</em> if the core allows all these steps, and if the core's page tables equal the kernel's after each
- * step.
+ * specification of contiguous PTEs, here called the <em>core</em>. This class translates each event, in order, into
+ * steps of the core. The operation is <em>explained</em> if the core allows all these steps, and if the core's page
+ * tables equal the kernel's after each step.
  *
- * <p>Hardware sets two bits in a real PTE: dirty and young. The core has only one such bit, so the check runs once for
- * each. The {@link ContpteStates} selects the bit, and this class always calls it "dirty".
+ * <p>For example, a block of 16 PTEs is <em>folded</em>: they all have {@code PTE_CONT}. To unfold it, the kernel
+ * clears the 16 PTEs, flushes the TLB, and writes them again without that bit. The first 16 writes together become one
+ * {@code clearBlock}. The flush becomes a {@code flush} of each address, and each later write becomes a {@code set}.
  *
- * <ul>
- *   <li>A block of PTEs is <em>folded</em> if they have {@code PTE_CONT}. The kernel rewrites such a block in a loop,
- *       and the whole loop is one step of the core.
- *   <li>The kernel keeps a PTE value in a local variable after it has cleared the PTE or built a new value. The core
- *       then <em>holds</em> the value, until it either sets a PTE to it or <em>releases</em> (discards) it.
- *   <li>User space's stores are not translated directly. Instead, when a PTE of the kernel is seen to be dirty, the
- *       core takes a {@code store} step, which makes its own PTE dirty too. If the kernel later loses the bit, the two
- *       PTEs differ, and the operation is not explained.
- * </ul>
+ * <p>The check runs twice, for the dirty bit and for the young bit. This class always calls the bit "dirty".
  */
 public final class ContpteExplainer {
     /** A write to a PTE, with the old value ({@code was}) and the new value ({@code now}). An invalid PTE is null. */
@@ -92,10 +85,7 @@ public final class ContpteExplainer {
                     }
                 }
             }
-            // Release the PTE values that the operation has cleared or built, and never set.
-            for (Address address : List.copyOf(core.held().keySet())) {
-                take("release", core::release, address);
-            }
+            ContpteHeldValues.releaseAll(core, takenSteps);
             boolean isComplete = pendingWrites.isEmpty() && core.unflushed().isEmpty();
             return isComplete && matchesAfterStores(translator.ptes());
         } catch (StepDisabled forbidden) {
@@ -151,10 +141,11 @@ public final class ContpteExplainer {
         if (was != null && now == null) {
             clear(address, was.cont());
         } else if (was == null && now != null) {
-            writes.forEach(this::holdPteFor);
+            prepareNewValues(writes);
             set(address, now.cont());
         } else if (was != null && now != null && was.prot() != now.prot()) {
-            take("protect", target -> core.protect(target, now.prot()), address);
+            core.protect(address, now.prot());
+            takenSteps.accept("protect");
         }
         // Only some operations may clear a dirty bit. If another operation does, the core's PTE stays dirty, and the
         // comparison with the kernel fails.
@@ -179,41 +170,14 @@ public final class ContpteExplainer {
         }
     }
 
-    /**
-     * Makes the core hold the value that a write is about to set. If this operation has cleared a PTE of the same page
-     * at this address, the core reuses that old value with its dirty bit. So if the kernel has lost that bit, the
-     * core's PTE and the kernel's PTE differ.
-     */
-    private void holdPteFor(Write write) {
-        Address address = write.address();
-        Pte wanted = write.now();
-        if (wanted == null) {
-            return;
-        }
-        Pte cleared = core.held().get(address);
-        if (cleared == null || !cleared.page().equals(wanted.page())) {
-            if (cleared != null) {
-                // The value that is held for this address maps another page, so it is of no use.
-                take("release", core::release, address);
-            }
-            moveOrBuild(address, wanted);
-        }
-        // A reused or moved value may still have its old permissions.
-        Pte held = core.held().get(address);
-        if (held != null && held.prot() != wanted.prot()) {
-            take("modify", target -> core.modify(target, wanted.prot()), address);
-        }
-    }
-
-    /** Moves a held value of the same page to this address, as mremap does, or else builds a new one. */
-    private void moveOrBuild(Address address, Pte wanted) {
-        for (Map.Entry<Address, Pte> held : core.held().entrySet()) {
-            if (held.getValue().page().equals(wanted.page())) {
-                take("mremap", from -> core.mremap(from, address), held.getKey());
-                return;
+    /** The core can set a PTE only to a value that it has prepared, as the kernel does in a local variable. */
+    private void prepareNewValues(List<Write> writes) {
+        for (Write write : writes) {
+            Pte wanted = write.now();
+            if (wanted != null) {
+                ContpteHeldValues.hold(core, write.address(), wanted, takenSteps);
             }
         }
-        take("build", target -> core.build(target, wanted.page(), wanted.prot()), address);
     }
 
     /**
@@ -234,12 +198,16 @@ public final class ContpteExplainer {
         return core.ptes().size() == ptes.size();
     }
 
-    /** Takes a store in the core if the kernel's PTE is dirty, and the core's is still clean. */
+    /**
+     * User space's stores show only as dirty bits. So if the kernel's PTE is dirty and the core's is still clean, the
+     * core takes a store. If the kernel later loses the bit, the two PTEs differ.
+     */
     private void storeIfDirty(Address address, @Nullable Pte inKernel) {
         Pte inCore = core.ptes().get(address);
         if (inKernel != null && inKernel.dirty() && inCore != null && !inCore.dirty()) {
             // The two arguments are the address that is written, and the address of the PTE that gets the dirty bit.
-            take("store", target -> core.store(target, target), address);
+            core.store(address, address);
+            takenSteps.accept("store");
         }
     }
 

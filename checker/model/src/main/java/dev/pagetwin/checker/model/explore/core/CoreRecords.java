@@ -65,14 +65,17 @@ public final class CoreRecords {
     @SuppressWarnings("unchecked") // The constructor is that of the state's own class.
     public static <S extends Record> S copy(S state) {
         List<Object> tables = tablesOf(state);
-        // Copy each map and each set.
-        tables.replaceAll(table -> table instanceof Map<?, ?> map ? new HashMap<>(map) : new HashSet<>((Set<?>) table));
+        tables.replaceAll(CoreRecords::copyOfTable);
         try {
             Object copy = SHAPES.get(state.getClass()).constructor().newInstance(tables.toArray());
             return (S) Objects.requireNonNull(copy);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot copy " + state, e);
         }
+    }
+
+    private static Object copyOfTable(Object table) {
+        return table instanceof Map<?, ?> map ? new HashMap<>(map) : new HashSet<>((Set<?>) table);
     }
 
     /**

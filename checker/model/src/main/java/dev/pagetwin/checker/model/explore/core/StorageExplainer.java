@@ -74,7 +74,7 @@ public final class StorageExplainer {
     /** Takes the steps that reserve tag storage. One operation may both begin and finish a reservation. */
     private void reserve() {
         Set<Pfn> finished = minus(goal.reserved(), core.reserved());
-        // The pages that are reserving in the goal or have finished, but are not reserving yet.
+        // A page must begin its reservation if the goal has it waiting or finished, and it is not waiting yet.
         Set<Pfn> newlyReserving = new HashSet<>(goal.reserving());
         newlyReserving.addAll(finished);
         newlyReserving.removeAll(core.reserving());

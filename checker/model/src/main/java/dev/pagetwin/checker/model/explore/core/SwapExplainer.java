@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.explore.core;
 
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.invariant.TakenStep;
@@ -45,8 +46,8 @@ public final class SwapExplainer {
      */
     private final boolean hasAddress;
 
-    /** The core steps that fit the operation's arguments, by name. */
-    private final Map<String, List<CoreStep>> steps;
+    /** The core steps that fit the operation's arguments. */
+    private final Map<String, List<CoreStep>> stepsByName;
 
     private SwapExplainer(Op op, List<CoreStep> candidates) {
         this.sequences = SwapTable.sequencesOf(Ops.kindOf(op).name());
@@ -59,7 +60,7 @@ public final class SwapExplainer {
         }
         this.mm = arguments.get("mm") instanceof MmId id ? id : null;
         this.hasAddress = arguments.containsKey("va");
-        this.steps = candidates.stream()
+        this.stepsByName = candidates.stream()
                 .filter(step -> agreesWithOperation(step, arguments))
                 .collect(Collectors.groupingBy(CoreStep::name));
     }
@@ -101,17 +102,18 @@ public final class SwapExplainer {
      * Finds a sequence of core steps that explains a successful run of the operation. Returns the index of the sequence
      * in {@link SwapTable#sequencesOf}, or {@link #UNEXPLAINED}.
      *
-     * @param step the operation as it ran in the full specification
+     * @param taken the operation as it ran in the full specification
      * @param before the state before the operation, mapped to the core
      * @param after the state after the operation, mapped to the core
      */
-    public int explain(TakenStep step, TaggedSwap before, TaggedSwap after) {
+    public int explain(TakenStep taken, TaggedSwap before, TaggedSwap after) {
         // The call that the operation is part of, or null.
-        Call call = mm == null ? null : step.call(mm);
+        Call call = mm == null ? null : taken.call(mm);
+        Machine machineAfter = taken.after();
         boolean callHasEnded =
-                mm != null && step.after().alive(mm) && step.after().mm(mm).call() == null;
+                mm != null && machineAfter.alive(mm) && machineAfter.mm(mm).call() == null;
         // A call that has just ended must have handled every PTE in its range.
-        if (mm != null && callHasEnded && !CallRanges.isComplete(call, mm, step.after(), after)) {
+        if (mm != null && callHasEnded && !CallRanges.isComplete(call, mm, machineAfter, after)) {
             return UNEXPLAINED;
         }
         // An operation that has its own address is not limited to the range of the call.
@@ -133,7 +135,7 @@ public final class SwapExplainer {
         if (sequence.isEmpty()) {
             return state.equals(goal);
         }
-        for (CoreStep step : steps.getOrDefault(sequence.get(0), List.of())) {
+        for (CoreStep step : stepsByName.getOrDefault(sequence.get(0), List.of())) {
             TaggedSwap next = CallRanges.allows(call, step) ? step.stateAfter(state) : null;
             if (next != null && leadsTo(next, sequence.subList(1, sequence.size()), call, goal)) {
                 return true;

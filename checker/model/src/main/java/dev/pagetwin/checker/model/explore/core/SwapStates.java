@@ -84,8 +84,8 @@ public final class SwapStates {
     private static void addPageAndSwapCacheEntry(TaggedSwap core, Machine m, Pfn page, @Nullable SlotId slot) {
         // Skip a page outside the swap cache on which a fault in progress holds a reference. If such a page is also
         // mapped, addPtesAndMappedPages has added it already.
-        boolean isSkipped = slot == null && m.mms().any(mm -> mm.holds(page) > 0);
-        if (!isSkipped) {
+        boolean isInUseByFault = slot == null && m.mms().any(mm -> mm.holds(page) > 0);
+        if (!isInUseByFault) {
             core.pages().put(page, tagOf(m.page(page)));
         }
         if (slot != null) {

@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.checker.model.twin.QuickChecks;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * Checks what a lockless reader of the page tables, such as GUP-fast, sees while the kernel is in the middle of a step.
+ * The step is repeated with the reader at each of the {@link RaceMoments}. A reader changes nothing, so the exhaustive
+ * search gets no new states from these runs.
+ *
+ * <p>Every run starts from the <em>loaded</em> state, whose successors the search is computing. An {@code action} is
+ * the number of the step's operation. The runs are judged by <em>monitors</em>, which are rules about PTE accesses and
+ * TLB flushes. For coverage, this class counts the monitors that have applied.
+ *
+ * <p>An operation makes the same writes in many states, so steps that have passed are cached.
+ */
+final class LocklessReaderCheck {
+    /** The size at which the cache is emptied. */
+    private static final int MAX_CACHED_STEPS = 1 << 15;
+
+    private final ActionTable actionTable;
+    private final LoadedState loaded;
+    private final LoadedKernel kernel;
+    private final QuickChecks quick;
+    private final PairStepJudge judge;
+
+    /** The cache. For the key of each step that has passed, it has the bit mask of the monitors that applied. */
+    private final Map<LongArrayList, Integer> monitorsOfPassedSteps = new HashMap<>();
+
+    /** The private data of the design (the kernel code under test) in the loaded state. */
+    private long[] loadedDesignState = {};
+
+    LocklessReaderCheck(PairSearchParts search, PairStepJudge judge) {
+        this.actionTable = search.actionTable();
+        this.loaded = search.loaded();
+        this.kernel = search.kernel();
+        this.quick = search.quick();
+        this.judge = judge;
+    }
+
+    /** Call this before the first step from each state, while the kernel is still in the loaded state. */
+    void beginState() {
+        loadedDesignState = kernel.saveDesignState();
+    }
+
+    /** Begins a cache key for the step that has just run. What a reader sees depends on its writes and the design. */
+    LongArrayList beginKeyOfLastStep() {
+        LongArrayList key = new LongArrayList();
+        quick.appendLastEventsTo(key);
+        key.addAll(loadedDesignState);
+        return key;
+    }
+
+    /**
+     * Races each reader with the action, and reports any failure to the sink.
+     *
+     * @param key the result of {@link #beginKeyOfLastStep} for this action. This method completes it
+     */
+    void check(int action, List<PteRace> readers, LongArrayList key, Sink sink) {
+        // The last word of the key combines the number of readers and the kind of operation.
+        key.add(Ops.KINDS.size() * readers.size() + actionTable.kind(action));
+        Integer cached = monitorsOfPassedSteps.get(key);
+        if (cached != null) {
+            CoverageCounters.countMonitors(cached, sink);
+            return;
+        }
+        int appliedMonitors = runAtEachMoment(action, readers, sink);
+        if (appliedMonitors == QuickChecks.WRONG) {
+            return;
+        }
+        if (monitorsOfPassedSteps.size() == MAX_CACHED_STEPS) {
+            monitorsOfPassedSteps.clear();
+        }
+        monitorsOfPassedSteps.put(key, appliedMonitors);
+        CoverageCounters.countMonitors(appliedMonitors, sink);
+    }
+
+    /** Returns the bit mask of the monitors that applied to any run, or {@link QuickChecks#WRONG} if a run failed. */
+    private int runAtEachMoment(int action, List<PteRace> readers, Sink sink) {
+        int appliedMonitors = 0;
+        boolean hasFailed = false;
+        for (PteRace reader : readers) {
+            PteRace moment = RaceMoments.first(reader);
+            while (moment != null) {
+                QuickChecks.RacedStepResult run = runWithRace(action, moment);
+                if (run.appliedMonitors() == QuickChecks.WRONG) {
+                    hasFailed = true;
+                    // The slow, full check describes the failure, and reports it.
+                    judge.judgeInFull(action, sink);
+                } else {
+                    appliedMonitors |= run.appliedMonitors();
+                }
+                moment = RaceMoments.next(moment, run.overlapped());
+            }
+            loaded.endVariant();
+            kernel.setMayHaveChanged(true);
+        }
+        return hasFailed ? QuickChecks.WRONG : appliedMonitors;
+    }
+
+    private QuickChecks.RacedStepResult runWithRace(int action, PteRace race) {
+        Raced op = new Raced(actionTable.op(action), race);
+        // Until endVariant, the judge takes the action to mean this operation with its race.
+        loaded.beginVariant(op);
+        kernel.restore();
+        return quick.runWithRace(op, loaded.machine());
+    }
+}
