@@ -172,7 +172,7 @@ final class FeatureTable {
         // path of each wanted operation, and then disable the unwanted operations and argument values.
         Set<String> paths = enabled.stream()
                 .map(name -> TableText.operation(name).path())
-                .filter(Preset.MORE::contains) // the other paths need no enabling
+                .filter(Preset.OPTIONAL_PATHS::contains) // the other paths need no enabling
                 .collect(Collectors.toUnmodifiableSet());
         Preset unrestricted =
                 new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());

@@ -61,7 +61,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     public static final String STORAGE = "storage";
 
     /** The kernel paths that a preset must enable explicitly. */
-    public static final Set<String> MORE = Ops.KINDS.stream()
+    public static final Set<String> OPTIONAL_PATHS = Ops.KINDS.stream()
             .map(OpKind::path)
             .filter(path -> !CORE.contains(path) && !path.equals(STORAGE))
             .collect(Collectors.toUnmodifiableSet());
@@ -139,7 +139,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
      * therefore removed. First, it has no races. Second, when a step saves tags, either all its allocations succeed or
      * all fail. So "only the second allocation fails" becomes "all fail" ({@link Op.Alloc#FAILS}).
      */
-    public static Op letterOf(Op step) {
+    public static Op basicFormOf(Op step) {
         Op withoutRace = Raced.withoutRace(step);
         if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) { // some allocation is to fail
             return save.withTagalloc(Op.Alloc.FAILS);

@@ -177,8 +177,8 @@ final class PresetTable {
 
     /** Parses an {@code on} line: the kernel paths, such as {@code mremap}, to enable beyond {@link Preset#CORE}. */
     private static Set<String> paths(String list) {
-        Set<String> paths = list.equals("ALL") ? Preset.MORE : Set.of(list.split(", "));
-        if (!Preset.MORE.containsAll(paths)) {
+        Set<String> paths = list.equals("ALL") ? Preset.OPTIONAL_PATHS : Set.of(list.split(", "));
+        if (!Preset.OPTIONAL_PATHS.containsAll(paths)) {
             throw new IllegalArgumentException("unknown kernel path");
         }
         return paths;

@@ -122,7 +122,7 @@ class PresetTest {
 
     /** Decides from an operation's text whether it is frozen, independently of the preset's own code. */
     private static Predicate<Op> frozen(Preset preset, OpKind kind) {
-        boolean off = Preset.MORE.contains(kind.path()) && !preset.paths().contains(kind.path());
+        boolean off = Preset.OPTIONAL_PATHS.contains(kind.path()) && !preset.paths().contains(kind.path());
         boolean unmanaged =
                 kind.path().equals(Preset.STORAGE) && preset.bounds().regions().isEmpty();
         if (off || unmanaged || preset.frozen().contains(kind.name())) {
@@ -199,7 +199,7 @@ class PresetTest {
     @Test
     void anyThreePathsShareAPreset() {
         List<String> paths =
-                Stream.concat(Preset.MORE.stream(), Stream.of(Preset.STORAGE)).toList();
+                Stream.concat(Preset.OPTIONAL_PATHS.stream(), Stream.of(Preset.STORAGE)).toList();
         for (String a : paths) {
             for (String b : paths) {
                 List<Preset> withBoth = Presets.HAND_WRITTEN.stream()

@@ -66,7 +66,7 @@ public record FrontEnds(Path temp) {
     public Map<String, Verdict> verdictsOfSteps(Bounds bounds, List<Op> ops, Design design) throws Exception {
         Map<String, Verdict> verdicts = new TreeMap<>();
         verdicts.put("step file", ofFile(stepFile(bounds, ops, design), design));
-        Preset preset = new Preset("steps", "given steps", bounds, Preset.MORE, Set.of());
+        Preset preset = new Preset("steps", "given steps", bounds, Preset.OPTIONAL_PATHS, Set.of());
         RunSchedule schedule =
                 new RunSchedule(design, Compare.REFINEMENT, List.of(preset), List.of(new SeededBugRun(preset, ops)));
         verdicts.put(

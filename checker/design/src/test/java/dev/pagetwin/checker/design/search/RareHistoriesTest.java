@@ -104,8 +104,8 @@ class RareHistoriesTest {
                         .map(PlannedRun::preset))
                 .filteredOn(preset -> !preset.features().isEmpty())
                 .anyMatch(preset ->
-                        preset.paths().equals(Preset.MORE) && preset.frozen().isEmpty())
-                .anyMatch(preset -> !preset.paths().equals(Preset.MORE));
+                        preset.paths().equals(Preset.OPTIONAL_PATHS) && preset.frozen().isEmpty())
+                .anyMatch(preset -> !preset.paths().equals(Preset.OPTIONAL_PATHS));
     }
 
     @Test

@@ -109,7 +109,7 @@ final class SuspectLines {
     private void runRandomTests() {
         // Generate steps of all kinds: Preset.MORE enables the optional kernel paths, and no step is excluded.
         Generator generator =
-                new Generator(new Preset("any", "all operations", bounds, Preset.MORE, /* frozen= */ Set.of()));
+                new Generator(new Preset("any", "all operations", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of()));
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {
             Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);
             Generator.RandomRun steps = generator.randomRun(seed);

@@ -68,7 +68,7 @@ public final class EarlyFailures {
                 PLACEHOLDER_NAME,
                 /* theme= */ "the bounds of a failure",
                 bug.bounds(),
-                /* paths= */ Preset.MORE,
+                /* paths= */ Preset.OPTIONAL_PATHS,
                 /* frozen= */ Set.of());
         RandomSearch.FailingRun found =
                 new RandomSearch.FailingRun(preset, bug.run().ops(), bug.run().failure());

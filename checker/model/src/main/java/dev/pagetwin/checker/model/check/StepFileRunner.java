@@ -143,7 +143,7 @@ public final class StepFileRunner {
                 /* name= */ String.valueOf(path.getFileName()),
                 /* theme= */ path.toString(),
                 run.machine().bounds(),
-                /* paths= */ Preset.MORE,
+                /* paths= */ Preset.OPTIONAL_PATHS,
                 /* frozen= */ Set.of());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrinkWithSameOperationKinds(

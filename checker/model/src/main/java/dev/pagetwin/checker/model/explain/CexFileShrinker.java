@@ -59,7 +59,7 @@ public final class CexFileShrinker {
         // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
         // a set of operations). Preset.MORE enables all optional groups of operations, and the empty set disables none.
         Preset withAllOperations =
-                new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+                new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
         return HarmSearch.withHarm(
                 changed,
                 design,

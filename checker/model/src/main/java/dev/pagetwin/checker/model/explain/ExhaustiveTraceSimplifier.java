@@ -144,7 +144,7 @@ public final class ExhaustiveTraceSimplifier {
     /** Drops the steps that the preset lacks. A preset lists a step only in its basic form, such as without a race. */
     private static List<Op> keepOnly(Set<Op> stepsOfPreset, List<Op> candidate) {
         return candidate.stream()
-                .filter(op -> stepsOfPreset.contains(Preset.letterOf(op)))
+                .filter(op -> stepsOfPreset.contains(Preset.basicFormOf(op)))
                 .toList();
     }
 }

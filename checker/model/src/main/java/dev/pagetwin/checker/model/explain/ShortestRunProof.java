@@ -89,13 +89,13 @@ public final class ShortestRunProof {
             Set<Op> enabledSteps = new HashSet<>();
             named.alphabet().forEach(enabledSteps::addAll);
             // A preset lists each step only in a basic form, for example without a race.
-            List<Op> basicSteps = cex.ops().stream().map(Preset::letterOf).toList();
+            List<Op> basicSteps = cex.ops().stream().map(Preset::basicFormOf).toList();
             if (enabledSteps.containsAll(basicSteps)) {
                 return named;
             }
         }
         Set<String> disabledOperations = Set.of();
-        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.MORE, disabledOperations);
+        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, disabledOperations);
     }
 
     /**

@@ -134,7 +134,7 @@ final class ContpteExpander extends MachineExpander {
             return;
         }
         // The accesses that another CPU could have made to the contpte blocks that the operation has just written.
-        Set<PteRace> races = settings.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
+        Set<PteRace> races = settings.preset().hasRaces() ? impl.raceWindows().racesInWrittenBlocks() : Set.of();
         emitIfExplained(action, kernel.snapshot(loadedSnapshot), sink);
         for (PteRace race : races) {
             if (setsBit(race) && race.isPossible(loaded.machine())) {

@@ -85,7 +85,7 @@ final class RacedStepRunner {
         if (!presetHasRaces || loaded.isTakingVariant()) {
             return null;
         }
-        Set<PteRace> races = impl.raceWindows().inWrittenBlocks();
+        Set<PteRace> races = impl.raceWindows().racesInWrittenBlocks();
         if (races.isEmpty()) {
             return null;
         }

@@ -23,7 +23,7 @@ public record SeededBugRun(Preset preset, List<Op> ops) {
     public static SeededBugRun fromCounterexample(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
         Preset preset = named == null
-                ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.MORE, Set.of())
+                ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.OPTIONAL_PATHS, Set.of())
                 : named.withBounds(cex.bounds());
         return new SeededBugRun(preset, cex.allOps());
     }

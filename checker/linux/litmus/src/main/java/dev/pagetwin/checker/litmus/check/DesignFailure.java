@@ -42,7 +42,7 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample shrunk(Design design, Compare compare, Stop stop) {
-        Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.MORE, Set.of());
+        Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.OPTIONAL_PATHS, Set.of());
 
         return new RandomFailureShrinker(0, stop)
                 .shrinkWithSameOperationKinds(

@@ -84,7 +84,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
         // Allow all operations: Preset.MORE adds the optional ones, and none is frozen (disabled).
-        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, /* frozen= */ Set.of());
+        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
     }
 
     /**

@@ -118,7 +118,7 @@ record InterruptedRunSelector(Design design) {
         String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
         // Preset.MORE lists all optional groups of operations. No operation is frozen, which means disabled.
         Preset withAllOperations =
-                new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, /* frozen= */ Set.of());
+                new Preset(name, "short interruptions", situation.bounds(), Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
         return DesignPresets.withProfileOfDesign(withAllOperations, design);
     }
 

@@ -61,7 +61,7 @@ public record PartialFolio(Preset preset, List<Op> ops) {
                         Profile.DEFAULT)
                 .withOrder(order)
                 .withCont(contPtes);
-        Set<String> allOptionalOperations = Preset.MORE;
+        Set<String> allOptionalOperations = Preset.OPTIONAL_PATHS;
         Set<String> disabledOperations = Set.of();
         return new Preset(
                 "partial-folio", "a folio that lacks a page", bounds, allOptionalOperations, disabledOperations);

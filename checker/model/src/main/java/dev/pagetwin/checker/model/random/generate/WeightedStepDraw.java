@@ -77,7 +77,7 @@ final class WeightedStepDraw {
         boolean dropsOperations = random.oneIn(3);
         // A path is a group of operations, such as all steps of migration. If the preset allows every optional path,
         // then the run switches off each of these paths with a chance of one half.
-        Set<String> optionalPaths = Preset.MORE;
+        Set<String> optionalPaths = Preset.OPTIONAL_PATHS;
         boolean dropsPaths = preset.paths().equals(optionalPaths);
         // The coin is tossed once for each path, and this map remembers the result.
         Map<String, Boolean> droppedPaths = new HashMap<>();

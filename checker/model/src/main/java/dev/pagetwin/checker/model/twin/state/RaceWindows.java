@@ -50,7 +50,7 @@ public final class RaceWindows {
      * The races with each PTE that the step has written, and with the other PTEs of its contpte block. Each race is
      * listed only at its first moment.
      */
-    public Set<PteRace> inWrittenBlocks() {
+    public Set<PteRace> racesInWrittenBlocks() {
         Set<PteRace> races = new LinkedHashSet<>();
         int lastBlock = NO_BLOCK;
         for (EventLog.PteWrite write : writes) {

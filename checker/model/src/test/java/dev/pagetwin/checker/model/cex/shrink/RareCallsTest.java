@@ -104,7 +104,7 @@ class RareCallsTest {
 
     @Test
     void onlyTheShorterRunIsCalledTheShortest() {
-        Preset preset = new Preset("test", "with MADV_FREE", BOUNDS, Preset.MORE, Set.of());
+        Preset preset = new Preset("test", "with MADV_FREE", BOUNDS, Preset.OPTIONAL_PATHS, Set.of());
         Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(
                 LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
         assertThat(shortest.ops()).isEqualTo(endingInMadvFree());
