@@ -107,7 +107,7 @@ final class SuspectLines {
 
     /** Records the lines of passing steps in short random tests. */
     private void runRandomTests() {
-        // Generate steps of all kinds: Preset.MORE enables the optional kernel paths, and no step is excluded.
+        // Generate steps of all kinds: the optional kernel paths are enabled, and no step is excluded.
         Generator generator =
                 new Generator(new Preset("any", "all operations", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of()));
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {

@@ -57,7 +57,7 @@ public final class CexFileShrinker {
             return changed.withEnd(end);
         }
         // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
-        // a set of operations). Preset.MORE enables all optional groups of operations, and the empty set disables none.
+        // a set of operations). The empty set disables no operation.
         Preset withAllOperations =
                 new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
         return HarmSearch.withHarm(

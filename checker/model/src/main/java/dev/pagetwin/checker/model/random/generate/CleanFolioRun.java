@@ -83,7 +83,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         Profile.DEFAULT)
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
-        // Allow all operations: Preset.MORE adds the optional ones, and none is frozen (disabled).
+        // Allow all operations, also the optional ones. None is frozen (disabled).
         return new Preset("clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
     }
 

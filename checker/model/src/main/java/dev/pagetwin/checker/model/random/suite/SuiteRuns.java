@@ -53,7 +53,7 @@ final class SuiteRuns {
 
     /** Returns a preset (a machine size with a set of allowed operations) that allows every operation. */
     static Preset presetWithAllOperations(String name, Bounds bounds) {
-        // Preset.MORE enables all optional kernel paths, and the empty set disables no operation.
+        // The empty set disables no operation.
         return new Preset(name, "a machine of the suite", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
     }
 
