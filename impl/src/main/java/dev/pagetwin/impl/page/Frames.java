@@ -112,7 +112,7 @@ public final class Frames {
         words = structPages.words;
         pincount = new SparseIntArray(frameCount, /* defaultValue= */ 0);
         migrationTo = new SparseIntArray(frameCount, Ids.NO_PFN);
-        tags = new TagMemory(geometry);
+        tags = TagMemory.create(geometry, TagMemory.FLAT);
         regions = geometry.regions();
         reserved = new byte[regions.isEmpty() ? 0 : frameCount];
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {

@@ -17,7 +17,10 @@ public final class PageCache {
     private static final int HOLE = -1;
     private static final int NO_OFFSET = -1;
 
-    /** For each offset: {@link #HOLE}, {@code pfn << 1} for a page, or {@code slot << 1 | 1} for a swap entry. */
+    /**
+     * For each offset: {@link #HOLE}, a page or a swap entry. The lowest bit tells the last two apart: a page is stored
+     * as {@code pfn << 1}, and a swap entry as {@code slot << 1 | 1}.
+     */
     private final int[] entries;
 
     /** For each frame: its offset, or {@link #NO_OFFSET}. Has length 0 if there is no file. */

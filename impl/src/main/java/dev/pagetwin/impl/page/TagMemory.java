@@ -1,326 +1,48 @@
 package dev.pagetwin.impl.page;
 
 import dev.pagetwin.impl.Geometry;
-import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.id.PfnNo;
-import java.util.Arrays;
-import java.util.Objects;
 
 /**
  * The memory tags (MTE) of all page frames. A page is divided into <em>granules</em>, and each granule has a 4-bit tag.
- * As on hardware, freed frames keep their tags. The size of the machine decides how the tags are stored.
+ * As on hardware, freed frames keep their tags.
  *
- * <p>A small machine keeps all tags in one <em>flat</em> array.
- *
- * <p>That array would be too big for a large machine. But most pages are <em>uniform</em>: all their granules have the
- * same tag. So a large machine stores only that one tag for a uniform page. Any other page keeps all its tags in a
- * <em>slab object</em>, which is a numbered piece of a large byte array, a <em>chunk</em>. The object is allocated when
- * a granule first gets a different tag. It is freed when a write of the whole page, or of its last granule, leaves the
- * page uniform. Free objects form a list, linked through their first bytes.
- *
- * <p>For example, in a large machine a page whose granules all have tag 3 has the entry -4 in {@link #objectOrTag}. A
- * store of tag 7 to one granule allocates a slab object, say number 0, fills it with tag 3 and writes the 7. The entry
- * is then 0. Zeroing the page's tags frees the object, and leaves the entry -1.
+ * <p>A small machine keeps all tags in one array ({@code FlatTagMemory}). That array would be too big for a large
+ * machine, which therefore stores only one number for most pages ({@code SlabTagMemory}).
  */
-public final class TagMemory {
+public abstract class TagMemory {
     /** The maximum size of the flat array in bytes. A machine that needs more counts as large. */
     public static final int FLAT = 1 << 20;
 
-    private static final int CHUNK_BYTES = 1 << 20;
+    TagMemory() {}
 
-    /** The size of the free list link in a free slab object. */
-    private static final int LINK_BYTES = 4;
-
-    private static final int NO_OBJECT = -1;
-    private static final int TAG_VALUES = 16;
-    private static final int TAG_MASK = TAG_VALUES - 1;
-
-    /** The number of granules in a page. */
-    private final int granules;
-
-    /** The size of one page's tags when they are packed, two to a byte. */
-    private final int tagBytes;
-
-    private final int frames;
-    private final boolean isFlat;
-
-    /** The packed tags of all frames. Empty in a large machine, which uses the fields below instead. */
-    private final byte[] flat;
-
-    /**
-     * One <em>entry</em> for each frame. An entry of 0 or more is the number of the frame's slab object. A negative
-     * entry means that the page is uniform, and encodes its tag; see {@link #uniformEntry}.
-     */
-    private final int[] objectOrTag;
-
-    /** The packed tags of a uniform page, for each tag value. */
-    private final byte[][] uniformPages;
-
-    /** log2 of the number of objects per chunk. */
-    private final int chunkShift;
-
-    private byte[][] chunks = new byte[0][];
-
-    /** The number of objects that were ever handed out, whether in use or free now. */
-    private int objectCount;
-
-    private int firstFreeObject = NO_OBJECT;
-
-    TagMemory(Geometry geometry) {
-        this(geometry, FLAT);
+    /** Creates the kind of tag memory that suits the size of the machine. All tags are 0. */
+    static TagMemory create(Geometry geometry, int maxFlatBytes) {
+        boolean isSmall = (long) geometry.frames() * geometry.tagBytes() <= maxFlatBytes;
+        return isSmall || !SlabTagMemory.supports(geometry) ? new FlatTagMemory(geometry) : new SlabTagMemory(geometry);
     }
 
-    TagMemory(Geometry geometry, int maxFlatBytes) {
-        granules = geometry.granules();
-        tagBytes = geometry.tagBytes();
-        frames = geometry.frames();
-        // A free slab object must have room for its link to the next. If pages have too few tags for that, stay flat.
-        isFlat = tagBytes < LINK_BYTES || (long) frames * tagBytes <= maxFlatBytes;
-        flat = new byte[isFlat ? Math.multiplyExact(frames, tagBytes) : 0];
-        objectOrTag = new int[isFlat ? 0 : frames];
-        Arrays.fill(objectOrTag, uniformEntry(0));
-        uniformPages = new byte[isFlat ? 0 : TAG_VALUES][tagBytes];
-        for (int tag = 0; tag < uniformPages.length; tag++) {
-            for (int granule = 0; granule < granules; granule++) {
-                // NibbleTags reads and writes one tag among packed tags that begin at the byte offset "base".
-                NibbleTags.set(uniformPages[tag], /* base= */ 0, granule, tag);
-            }
-        }
-        // Round down to a power of two, so that an object number splits into chunk and index by shifting and masking.
-        int objectsPerChunk = Integer.highestOneBit(Math.max(1, CHUNK_BYTES / tagBytes));
-        chunkShift = Integer.numberOfTrailingZeros(objectsPerChunk);
-    }
+    abstract int get(@PfnNo int pfn, int granule);
 
-    /** The entry in {@link #objectOrTag} of a uniform page with this tag: -1 for tag 0, down to -16 for tag 15. */
-    private static int uniformEntry(int tag) {
-        return -1 - tag;
-    }
+    abstract void set(@PfnNo int pfn, int granule, int tag);
 
-    private static boolean isUniformEntry(int entry) {
-        return entry < 0;
-    }
+    /** Copies all tags of the page to {@code packed}, two to a byte. */
+    abstract void read(@PfnNo int pfn, byte[] packed);
 
-    /** The tag of a {@link #uniformEntry}. */
-    private static int tagOf(int entry) {
-        return -1 - entry;
-    }
+    /** Sets all tags of the page from {@code packed}, which has two in each byte. */
+    abstract void write(@PfnNo int pfn, byte[] packed);
 
-    // ---- one granule
+    /** Sets all tags of the page to 0. */
+    abstract void zero(@PfnNo int pfn);
 
-    int get(@PfnNo int pfn, int granule) {
-        Objects.checkIndex(granule, granules);
-        if (isFlat) {
-            return NibbleTags.get(flat, pfn * tagBytes, granule);
-        }
-        int entry = objectOrTag[pfn];
-        return isUniformEntry(entry) ? tagOf(entry) : NibbleTags.get(chunkOf(entry), offsetInChunk(entry), granule);
-    }
+    abstract void copy(@PfnNo int to, @PfnNo int from);
 
-    void set(@PfnNo int pfn, int granule, int tag) {
-        Objects.checkIndex(granule, granules);
-        if (isFlat) {
-            NibbleTags.set(flat, pfn * tagBytes, granule, tag);
-        } else if (objectOrTag[pfn] != uniformEntry(tag & TAG_MASK)) {
-            // The page is not uniform with this tag already, so it needs a slab object.
-            int object = initialisedObjectFor(pfn);
-            NibbleTags.set(chunkOf(object), offsetInChunk(object), granule, tag);
-            // The page may have become uniform again. Testing that reads the whole page, so test only after a write to
-            // the last granule, which is where a loop over the page ends.
-            boolean isLastGranule = granule == granules - 1;
-            if (isLastGranule && isUniform(chunkOf(object), offsetInChunk(object), tag & TAG_MASK)) {
-                makeUniform(pfn, tag & TAG_MASK);
-            }
-        }
-    }
+    /** Describes an inconsistency in the data structure, or returns an empty string. */
+    public abstract String malformed();
 
-    // ---- a page
+    /** Writes all tags to a snapshot. Both subclasses write the same format: the flat array. */
+    abstract void save(Snapshot.Writer out);
 
-    void read(@PfnNo int pfn, byte[] packed) {
-        if (isFlat) {
-            System.arraycopy(flat, pfn * tagBytes, packed, 0, tagBytes);
-            return;
-        }
-        int entry = objectOrTag[pfn];
-        if (isUniformEntry(entry)) {
-            System.arraycopy(uniformPages[tagOf(entry)], 0, packed, 0, tagBytes);
-        } else {
-            System.arraycopy(chunkOf(entry), offsetInChunk(entry), packed, 0, tagBytes);
-        }
-    }
-
-    void write(@PfnNo int pfn, byte[] packed) {
-        if (isFlat) {
-            System.arraycopy(packed, 0, flat, pfn * tagBytes, tagBytes);
-        } else if (isUniform(packed, 0, packed[0] & TAG_MASK)) {
-            makeUniform(pfn, packed[0] & TAG_MASK);
-        } else {
-            int object = objectFor(pfn);
-            System.arraycopy(packed, 0, chunkOf(object), offsetInChunk(object), tagBytes);
-        }
-    }
-
-    void zero(@PfnNo int pfn) {
-        if (isFlat) {
-            Arrays.fill(flat, pfn * tagBytes, (pfn + 1) * tagBytes, (byte) 0);
-        } else {
-            makeUniform(pfn, /* tag= */ 0);
-        }
-    }
-
-    void copy(@PfnNo int to, @PfnNo int from) {
-        if (isFlat) {
-            System.arraycopy(flat, from * tagBytes, flat, to * tagBytes, tagBytes);
-        } else if (isUniformEntry(objectOrTag[from])) {
-            makeUniform(to, tagOf(objectOrTag[from]));
-        } else if (to != from) {
-            int object = objectFor(to);
-            int source = objectOrTag[from];
-            System.arraycopy(chunkOf(source), offsetInChunk(source), chunkOf(object), offsetInChunk(object), tagBytes);
-        }
-    }
-
-    /** Sets all granules to one tag and frees the slab object. */
-    private void makeUniform(@PfnNo int pfn, int tag) {
-        int oldEntry = objectOrTag[pfn];
-        objectOrTag[pfn] = uniformEntry(tag);
-        if (!isUniformEntry(oldEntry)) {
-            // The old entry is a slab object. Put it at the front of the free list.
-            setNextFree(oldEntry, firstFreeObject);
-            firstFreeObject = oldEntry;
-        }
-    }
-
-    /** Whether the packed tags of the page that begins at {@code packed[from]} all have this value. */
-    private boolean isUniform(byte[] packed, int from, int tag) {
-        return Arrays.equals(packed, from, from + tagBytes, uniformPages[tag], 0, tagBytes);
-    }
-
-    // ---- the slab
-
-    private byte[] chunkOf(int object) {
-        return chunks[object >> chunkShift];
-    }
-
-    private int offsetInChunk(int object) {
-        int indexInChunk = object & ((1 << chunkShift) - 1);
-        return indexInChunk * tagBytes;
-    }
-
-    /** The frame's slab object. If the page was uniform, allocates an object and fills it with the page's tag. */
-    private int initialisedObjectFor(@PfnNo int pfn) {
-        int oldEntry = objectOrTag[pfn];
-        int object = objectFor(pfn);
-        if (isUniformEntry(oldEntry)) {
-            System.arraycopy(uniformPages[tagOf(oldEntry)], 0, chunkOf(object), offsetInChunk(object), tagBytes);
-        }
-        return object;
-    }
-
-    /** The frame's slab object. If the page was uniform, allocates an object, which the caller must overwrite whole. */
-    private int objectFor(@PfnNo int pfn) {
-        if (isUniformEntry(objectOrTag[pfn])) {
-            objectOrTag[pfn] = allocateObject();
-        }
-        return objectOrTag[pfn];
-    }
-
-    /** Takes an object from the free list, or else the next unused object, which may need a new chunk. */
-    private int allocateObject() {
-        if (firstFreeObject != NO_OBJECT) {
-            int object = firstFreeObject;
-            firstFreeObject = nextFree(object);
-            return object;
-        }
-        int object = objectCount++;
-        int chunkIndex = object >> chunkShift;
-        if (chunkIndex == chunks.length) {
-            byte[][] grown = new byte[chunkIndex + 1][0];
-            System.arraycopy(chunks, 0, grown, 0, chunkIndex);
-            int objectsPerChunk = 1 << chunkShift;
-            grown[chunkIndex] = new byte[objectsPerChunk * tagBytes];
-            chunks = grown;
-        }
-        return object;
-    }
-
-    /** Stores the link of a free object in its first bytes, lowest byte first. */
-    private void setNextFree(int object, int next) {
-        byte[] chunk = chunkOf(object);
-        int base = offsetInChunk(object);
-        for (int i = 0; i < LINK_BYTES; i++) {
-            chunk[base + i] = (byte) (next >>> (Byte.SIZE * i));
-        }
-    }
-
-    /** Reads the link that {@link #setNextFree} has stored: the next free object, or {@link #NO_OBJECT}. */
-    private int nextFree(int object) {
-        byte[] chunk = chunkOf(object);
-        int base = offsetInChunk(object);
-        int next = 0;
-        for (int i = 0; i < LINK_BYTES; i++) {
-            next |= Byte.toUnsignedInt(chunk[base + i]) << (Byte.SIZE * i);
-        }
-        return next;
-    }
-
-    // ---- inspection
-
-    /**
-     * Checks that each slab object belongs to exactly one frame, or is on the free list exactly once. Describes the
-     * first violation, or returns an empty string.
-     */
-    public String malformed() {
-        boolean[] seen = new boolean[objectCount];
-        int inUse = 0;
-        for (int pfn = 0; pfn < objectOrTag.length; pfn++) {
-            int object = objectOrTag[pfn];
-            // The entries from -16 to -1 are valid: they stand for uniform pages.
-            boolean isOutOfRange = object < -TAG_VALUES || object >= objectCount;
-            if (isOutOfRange || (object >= 0 && seen[object])) {
-                return "pfn " + pfn + ": its tag slab object is out of range or shared";
-            }
-            if (object >= 0) {
-                seen[object] = true;
-                inUse++;
-            }
-        }
-        int free = 0;
-        for (int object = firstFreeObject; object != NO_OBJECT; object = nextFree(object)) {
-            if (object < 0 || object >= objectCount || seen[object]) {
-                return "tag memory: object " + object + " is free, but in use or free twice, or does not exist";
-            }
-            seen[object] = true;
-            free++;
-        }
-        return inUse + free == objectCount ? "" : "tag memory: leaked slab object";
-    }
-
-    // ---- snapshots, which always hold the flat form
-
-    void save(Snapshot.Writer out) {
-        if (isFlat) {
-            out.put(flat);
-            return;
-        }
-        byte[] flatForm = new byte[Math.multiplyExact(frames, tagBytes)];
-        byte[] packed = new byte[tagBytes];
-        for (int pfn = 0; pfn < frames; pfn++) {
-            read(Ids.pfn(pfn), packed);
-            System.arraycopy(packed, 0, flatForm, pfn * tagBytes, tagBytes);
-        }
-        out.put(flatForm);
-    }
-
-    void load(Snapshot.Reader in) {
-        if (isFlat) {
-            in.get(flat);
-            return;
-        }
-        byte[] flatForm = new byte[Math.multiplyExact(frames, tagBytes)];
-        in.get(flatForm);
-        for (int pfn = 0; pfn < frames; pfn++) {
-            write(Ids.pfn(pfn), Arrays.copyOfRange(flatForm, pfn * tagBytes, (pfn + 1) * tagBytes));
-        }
-    }
+    abstract void load(Snapshot.Reader in);
 }

@@ -16,8 +16,8 @@ class TagMemoryTest {
     @ValueSource(ints = {7, 8, 9, 64, 255, 256})
     void slabsBehaveLikeAFlatArray(int granules) {
         Geometry g = new Geometry(1, 1, FRAMES, 1, granules);
-        TagMemory array = new TagMemory(g, TagMemory.FLAT);
-        TagMemory slab = new TagMemory(g, 0);
+        TagMemory array = TagMemory.create(g, TagMemory.FLAT);
+        TagMemory slab = TagMemory.create(g, 0);
         Random random = new Random(granules);
         byte[] packed = new byte[g.tagBytes()];
         for (int step = 0; step < 20_000; step++) {
@@ -56,7 +56,7 @@ class TagMemoryTest {
                 assertThat(slab.malformed()).isEmpty();
             }
         }
-        TagMemory other = new TagMemory(g, 0);
+        TagMemory other = TagMemory.create(g, 0);
         other.load(new Snapshot.Reader(saved(array)));
         assertThat(saved(other)).isEqualTo(saved(array));
     }

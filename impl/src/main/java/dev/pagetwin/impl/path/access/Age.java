@@ -5,7 +5,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.large.Batch;
+import dev.pagetwin.impl.path.large.PteBatches;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.PfnNo;
@@ -24,11 +24,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public class Age extends KernelPath {
     /** Finds runs of consecutive PTEs that map one folio. */
-    private final Batch batch;
+    private final PteBatches batches;
 
     public Age(Core k) {
         super(k);
-        batch = new Batch(k);
+        batches = new PteBatches(k);
     }
 
     /** A CPU reads the page, and hardware sets the access flag of its PTE. */
@@ -52,29 +52,41 @@ public class Age extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(k.mms.pte(mm, va)));
-        // First check every PTE of the folio. geometry.vas() is the number of pages in an address space.
-        for (int i = 0; i < k.geometry.vas(); i++) {
-            @VpnNo int other = Ids.vpn(i);
-            if (mapsFolio(mm, other, head)) {
-                rejection = k.guards.canUnmapPte(mm, other);
-                if (rejection == null) {
-                    rejection = k.guards.notMlocked(mm, other, /* len= */ 1);
-                }
-                if (rejection != null) {
-                    return ResultCode.rejected(rejection);
-                }
-            }
+        rejection = canAgeEveryPte(mm, head);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
-        for (int i = 0; i < k.geometry.vas(); i++) {
-            @VpnNo int page = Ids.vpn(i);
-            if (mapsFolio(mm, page, head)) {
-                // Age a run of consecutive PTEs of the folio at once, and then skip past it.
-                int count = batch.batchLength(mm, page, k.mms.lastVa(), /* compareWriteBit= */ false);
-                k.mms.tables().clearFlushYoungAll(mm, page, count);
-                i += count - 1;
+        int next = 0;
+        while (next < k.geometry.vas()) {
+            @VpnNo int address = Ids.vpn(next);
+            if (mapsFolio(mm, address, head)) {
+                // Age a run of consecutive PTEs of the folio at once.
+                int count = batches.batchLength(mm, address, k.mms.lastVa(), /* compareWriteBit= */ false);
+                k.mms.tables().clearFlushYoungAll(mm, address, count);
+                next += count;
+            } else {
+                next++;
             }
         }
         return ResultCode.OK;
+    }
+
+    /** Requires that every PTE that maps the folio can be aged now, and that none lies in an mlocked VMA. */
+    private @Nullable Rejection canAgeEveryPte(int mm, @PfnNo int head) {
+        // geometry.vas() is the number of pages in an address space.
+        for (int i = 0; i < k.geometry.vas(); i++) {
+            @VpnNo int va = Ids.vpn(i);
+            if (mapsFolio(mm, va, head)) {
+                Rejection rejection = k.guards.canUnmapPte(mm, va);
+                if (rejection == null) {
+                    rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+                }
+                if (rejection != null) {
+                    return rejection;
+                }
+            }
+        }
+        return null;
     }
 
     /** Whether the PTE maps a page of the folio that begins at {@code head}. */
@@ -94,36 +106,41 @@ public class Age extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        int pages = batch.wholeFolioPages(mm, va, /* compareWriteBit= */ false);
+        int pages = batches.wholeFolioPages(mm, va, /* compareWriteBit= */ false);
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean isSoleMapper = k.frames.folioMapcount(pfn) == pages;
-        PageTables tables = k.mms.tables();
-        // The store is simulated in the middle of the aging only if hardware can dirty a contpte block at that time.
-        // folds() means that contpte is enabled, and managesDirty() that hardware sets dirty bits itself. isRacing()
-        // means that the caller already simulates another CPU, and the model supports only one.
-        boolean storesDuringAging = races
-                && isSoleMapper
-                && tables.folds()
-                && tables.cpu().managesDirty()
-                && !tables.isRacing()
-                && anyYoung(mm, va, pages);
-        if (storesDuringAging) {
-            // The other CPU stores just before the aging's first write to the PTE.
-            OtherCpu writer =
-                    new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, /* number= */ 1);
-            long result = writer.raceWith(() -> clearYoung(mm, va, pages));
-            if (writer.overlapped()) {
-                return result;
-            }
-            // The PTE was old already, so the aging never wrote it. The store has therefore run after the aging, and
-            // has made the PTE young. Age again, to get the same result as if the store had come first.
-            return clearYoung(mm, va, pages);
+        if (races && isSoleMapper && canSimulateRace() && anyYoung(mm, va, pages)) {
+            return clearYoungDuringStore(mm, va, pages);
         }
         // In all other cases, the store simply comes first.
         if (races) {
             k.mms.markDirty(mm, va);
         }
         return isSoleMapper && anyYoung(mm, va, pages) ? clearYoung(mm, va, pages) : ResultCode.OK;
+    }
+
+    /**
+     * Whether a store can be simulated in the middle of the aging. That is done only where hardware could dirty a
+     * contpte block, a group of PTEs that share one TLB entry, at that time.
+     */
+    private boolean canSimulateRace() {
+        PageTables tables = k.mms.tables();
+        boolean hardwareDirtiesBlocks = tables.folds() && tables.cpu().managesDirty();
+        // The model supports only one other CPU, which the caller may be simulating already.
+        return hardwareDirtiesBlocks && !tables.isRacing();
+    }
+
+    /** Ages the PTEs, while another CPU stores to {@code va} just before the first write to its PTE. */
+    private long clearYoungDuringStore(int mm, @VpnNo int va, int pages) {
+        OtherCpu writer =
+                new OtherCpu(k.mms.tables(), RacingAccess.STORE, mm, va, /* beforeWrite= */ true, /* number= */ 1);
+        long result = writer.raceWith(() -> clearYoung(mm, va, pages));
+        if (writer.overlapped()) {
+            return result;
+        }
+        // The PTE was old already, so the aging never wrote it. The store has therefore run after the aging, and has
+        // made the PTE young. Age again, to get the same result as if the store had come first.
+        return clearYoung(mm, va, pages);
     }
 
     private long clearYoung(int mm, @VpnNo int va, int count) {
@@ -143,7 +160,7 @@ public class Age extends KernelPath {
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        if (batch.wholeFolioPages(mm, va, /* compareWriteBit= */ false) == 0) {
+        if (batches.wholeFolioPages(mm, va, /* compareWriteBit= */ false) == 0) {
             return Rejection.NOT_LARGE;
         }
         return races ? k.guards.canAccess(mm, va, /* write= */ true) : null;

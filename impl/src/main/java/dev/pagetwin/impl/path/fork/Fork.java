@@ -19,25 +19,13 @@ import dev.pagetwin.spec.id.ZapReason;
  * copies all VMAs at once. Each {@link #copyPte} then copies one non-empty PTE. Other threads may run between these
  * steps. Meanwhile, {@code k.calls} remembers the child and the address of the next PTE.
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
+ * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
+ * {@code k.mms} has the VMAs and page tables. {@code k.arch} is the architecture's code for memory tags, which is told
+ * about each PTE that the child gets.
  *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.zap}: the code that clears PTEs and releases their pages.
- *   <li>{@code k.pmd}: the code for huge pages that a PMD maps.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method of {@code k.guards} returns the reason for that, or null if the
- * step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which the
- * checker must then find.
+ * <p>A <em>step</em> is one atomic operation. If a precondition does not hold, the step is <em>rejected</em>, and
+ * changes nothing. The small protected methods exist so that a subclass can override one with a deliberate bug, which
+ * the checker must then find.
  */
 public class Fork extends KernelPath {
     public Fork(Core k) {
@@ -100,11 +88,7 @@ public class Fork extends KernelPath {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         if (k.mms.isPmdMapped(mm, va)) {
-            int pages = k.mms.pages(mm, va);
-            // If the THP is pinned, pmd.copy only splits the PMD and returns false. Fork then goes on at the same
-            // address, and copies the PTEs one by one.
-            boolean copied = k.pmd.copy(mm, child, va);
-            proceed(mm, child, copied ? va + pages : va);
+            copyPmd(mm, child, va);
             return ResultCode.OK;
         }
         // A pinned page cannot be shared, so the step ForkCopy must run instead of this step.
@@ -127,6 +111,17 @@ public class Fork extends KernelPath {
         }
         proceed(mm, child, va + 1);
         return ResultCode.OK;
+    }
+
+    /** Shares a transparent huge page (THP) with the child, and finds the next PTE to copy. */
+    private void copyPmd(int mm, int child, @VpnNo int va) {
+        int pages = k.mms.pages(mm, va);
+        if (k.pmd.copy(mm, child, va)) {
+            proceed(mm, child, va + pages);
+        } else {
+            // The THP is pinned, so its PMD was only split. Go on at the same address, and copy the PTEs one by one.
+            proceed(mm, child, va);
+        }
     }
 
     /**
@@ -171,10 +166,10 @@ public class Fork extends KernelPath {
         if (shared != pte) {
             k.mms.tables().wrprotectAll(mm, va, /* count= */ 1);
         }
-        long copy = PteCodec.mkYoung(shared);
+        long childPte = PteCodec.mkYoung(shared);
         // map raises the page's mapcount, and installs the child's PTE.
-        k.mapping.map(child, va, copy);
-        k.arch.copyPte(mm, child, va, copy);
+        k.mapping.map(child, va, childPte);
+        k.arch.copyPte(mm, child, va, childPte);
     }
 
     public void clearExclusive(@PfnNo int pfn) {

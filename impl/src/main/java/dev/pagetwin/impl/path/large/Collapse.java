@@ -135,7 +135,7 @@ public class Collapse extends KernelPath {
 
     /** Whether the page has references other than mappings and the swap cache (see {@code is_refcount_suitable}). */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        // The swap cache holds one reference for each page. k.pmd.mappings counts one for each PTE or PMD of the folio.
+        // The swap cache holds one reference for each page.
         int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + swapCacheReferences;
     }

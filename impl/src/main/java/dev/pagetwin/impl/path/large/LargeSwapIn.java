@@ -27,27 +27,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>With <em>swap cache bypass</em> the folio never enters the swap cache. The fault only sets {@code SWAP_HAS_CACHE}
  * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
+ * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
+ * {@code k.mms} has the VMAs and page tables, and {@code k.arch} is the architecture's code for memory tags.
  *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.calls}: the system call or fault that is in progress in each address space.
- *   <li>{@code k.swap}: the swap slots and the swap cache.
- *   <li>{@code k.cache}: the page cache of the model's one shmem file.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.pages}: the page allocator.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.geometry}: the sizes of the machine.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * <p>A <em>step</em> is one atomic operation. A method that returns a {@code Rejection} returns the reason why a step
+ * cannot run now, or null if it can. The small protected methods exist so that a subclass can override one with a
+ * deliberate bug, which the checker must then find.
  */
 public class LargeSwapIn extends KernelPath {
     /** The ordinary swap-in path, for one page. */
@@ -92,18 +77,23 @@ public class LargeSwapIn extends KernelPath {
         } else {
             k.release.addToSwapCache(pfn, firstSlot);
         }
-        for (int i = 0; i < pages; i++) {
-            k.frames.setData(Ids.pfn(pfn + i), k.swap.data(Ids.slot(firstSlot + i)));
-            // Tell the arch hooks that the slot was read.
-            k.arch.swapSlotRead(Ids.slot(firstSlot + i));
-            if (!bypass) {
-                // Also tell them which page of the swap cache now has the slot's data.
-                k.arch.swapCacheRead(Ids.slot(firstSlot + i), Ids.pfn(pfn + i));
-            }
-        }
+        readSlots(firstSlot, pfn, pages, bypass);
         // Record the faulting page in the call in progress, for map().
         k.calls.swapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + indexInFolio), bypass);
         return ResultCode.OK;
+    }
+
+    /** Reads the data of consecutive slots into the folio, and tells the architecture about each slot. */
+    private void readSlots(@SlotNo int firstSlot, @PfnNo int head, int pages, boolean bypass) {
+        for (int i = 0; i < pages; i++) {
+            @SlotNo int slot = Ids.slot(firstSlot + i);
+            @PfnNo int page = Ids.pfn(head + i);
+            k.frames.setData(page, k.swap.data(slot));
+            k.arch.swapSlotRead(slot);
+            if (!bypass) {
+                k.arch.swapCacheRead(slot, page);
+            }
+        }
     }
 
     /** The index, within a folio of this order, of the page that is read from the slot. */
@@ -170,14 +160,20 @@ public class LargeSwapIn extends KernelPath {
 
     // ---- map
 
-    /** Ends the fault with {@link #finishFault}, and maps pages read-only. */
+    /** The last step of the fault: {@link #finishFault} with read-only PTEs. */
     public long map(int mm) {
         return finishFault(mm, /* writable= */ false);
     }
 
     /**
-     * Ends the fault. If nothing has changed since the read, maps the whole folio. Otherwise either maps just the
-     * faulting page, or gives the folio up and fails with EAGAIN.
+     * Ends the fault. Other threads may have changed the PTEs or the swap cache since the read:
+     *
+     * <ul>
+     *   <li>If nothing has changed, maps the whole folio.
+     *   <li>If the faulting PTE has changed, or the folio has left the swap cache, fails with EAGAIN.
+     *   <li>If only another PTE has changed, drops the folio and fails with EAGAIN. But a folio that is in use must
+     *       stay in the swap cache, so then maps just the faulting page.
+     * </ul>
      *
      * @param writable whether an exclusive page gets a writable PTE
      */
@@ -214,8 +210,7 @@ public class LargeSwapIn extends KernelPath {
         }
         boolean isFaultOutdated = !folioHoldsSlot || !swapIn.pteSame(mm, va, slot);
         if (isFaultOutdated || inUse(pfn)) {
-            // The ordinary path handles both cases. An outdated fault fails there with EAGAIN. A folio that is in use
-            // cannot be dropped, so the ordinary path maps just the faulting page.
+            // The path for a single page handles both: it fails an outdated fault, and otherwise maps just one page.
             return swapIn.finishFault(mm, writable);
         }
         // The folio is unused and cannot be mapped whole: drop it, and let the fault start again.
@@ -237,9 +232,9 @@ public class LargeSwapIn extends KernelPath {
         }
         @PfnNo int head = k.frames.head(pfn);
         for (int i = 0; i < k.frames.pages(pfn); i++) {
-            // swappedIn builds the PTE that would map the page. The fault must wait if that PTE would give access to
-            // tags that another task is still initialising.
-            if (k.mapping.waitsForTags(k.mapping.swappedIn(mm, k.calls.va(mm), Ids.pfn(head + i)))) {
+            // The fault must wait if the new PTE would give access to tags that another task is still initialising.
+            long newPte = k.mapping.swappedIn(mm, k.calls.va(mm), Ids.pfn(head + i));
+            if (k.mapping.waitsForTags(newPte)) {
                 return Rejection.TAGS_LOCKED;
             }
         }
@@ -275,28 +270,29 @@ public class LargeSwapIn extends KernelPath {
 
     /**
      * Maps every page of the folio. Restores the tags before it drops the swap counts, because freeing a slot also
-     * frees its saved tags. {@code va} and {@code slot} belong to the folio's first page.
+     * frees its saved tags.
      */
-    private void mapFolio(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int head, boolean bypass, boolean writable) {
+    private void mapFolio(
+            int mm, @VpnNo int firstVa, @SlotNo int firstSlot, @PfnNo int head, boolean bypass, boolean writable) {
         int pages = k.frames.pages(head);
-        boolean exclusive = swapIn.isExclusive(k.mms.pte(mm, va), bypass);
-        restore(slot, head);
+        boolean exclusive = swapIn.isExclusive(k.mms.pte(mm, firstVa), bypass);
+        restore(firstSlot, head);
         for (int i = 0; i < pages; i++) {
             @PfnNo int pfn = Ids.pfn(head + i);
-            @VpnNo int at = Ids.vpn(va + i);
+            @VpnNo int va = Ids.vpn(firstVa + i);
+            @SlotNo int slot = Ids.slot(firstSlot + i);
             // Each PTE needs a reference. The first PTE takes over the reference that the fault holds.
             if (i > 0) {
                 k.frames.get(pfn);
             }
-            // Some architectures restore tags for each PTE, in this hook. The others have done it in restore() above.
-            k.arch.restoreOne(mm, at, k.mapping.swappedIn(mm, at, pfn), Ids.slot(slot + i), pfn);
-            // Set PageAnonExclusive again if the folio is exclusive.
+            // Some architectures restore tags for each PTE, in this hook. The others have done it before the loop.
+            k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
             k.mapping.prepareRemap(pfn, exclusive);
-            swapIn.install(mm, at, Ids.slot(slot + i), pfn, writable);
-            k.release.swapFree(Ids.slot(slot + i));
+            swapIn.install(mm, va, slot, pfn, writable);
+            k.release.swapFree(slot);
         }
         if (bypass) {
-            unclaim(slot, pages);
+            unclaim(firstSlot, pages);
         }
     }
 

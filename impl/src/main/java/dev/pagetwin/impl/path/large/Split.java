@@ -36,16 +36,16 @@ public class Split extends KernelPath {
      *     with only the half that contains {@code page}
      */
     public long split(@PfnNo int page, boolean busy, int into, boolean uneven) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = guard(pfn, into, uneven);
+        @PfnNo int head = k.frames.head(page);
+        Rejection rejection = guard(head, into, uneven);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (hasExtraReference(pfn, busy)) {
+        if (hasExtraReference(head, busy)) {
             return ResultCode.failed(Errno.EAGAIN);
         }
         // An even split runs the loop once. An uneven split runs it once for each halving.
-        int firstOrder = uneven ? k.frames.order(pfn) - 1 : into;
+        int firstOrder = uneven ? k.frames.order(head) - 1 : into;
         for (int order = firstOrder; order >= into; order--) {
             // Linux has no anonymous folios of order 1, so an uneven split goes from order 2 straight to order 0.
             if (order != 1) {

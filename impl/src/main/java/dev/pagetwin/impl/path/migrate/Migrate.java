@@ -43,27 +43,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * finish    maps p1                  free            1
  * </pre>
  *
- * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k} is the kernel's
- * state ({@link Core}), of which this class uses:
+ * <p>{@code k} is the kernel's state, {@code mm} the number of an address space, and {@code va} a virtual page number.
+ * {@code k.arch} is the architecture's code for memory tags. {@code k.frames} has the pages, and remembers how far a
+ * source has got: {@code migrationTo} is its destination, and {@code moved} says whether {@link #move} has succeeded.
  *
- * <ul>
- *   <li>{@code k.frames}: the page frames. {@code get} takes a reference, and {@code head} finds a folio's first page.
- *   <li>{@code k.mms}: the VMAs and page tables of all address spaces.
- *   <li>{@code k.cache}: the page cache of the model's one shmem file.
- *   <li>{@code k.guards}: preconditions that several steps share.
- *   <li>{@code k.pages}: the page allocator.
- *   <li>{@code k.mapping}: helpers that build and install PTEs.
- *   <li>{@code k.release}: helpers that drop references, and that add folios to the swap cache or remove them.
- *   <li>{@code k.arch}: the <em>arch hooks</em>, the architecture's code for memory tags, which is under test.
- *   <li>{@code k.tagAccess}: the services that the arch hooks call, such as allocating memory.
- *   <li>{@code k.storage}: the memory in which hardware keeps tags, and which pages have tags.
- *   <li>{@code k.geometry}: the sizes of the machine.
- * </ul>
- *
- * <p>A <em>step</em> is one atomic operation, and returns a {@link ResultCode}. It is <em>rejected</em>, and changes
- * nothing, if a precondition does not hold. A method that returns a {@code Rejection} returns that reason, or null if
- * the step may run. The small protected methods exist so that a subclass can override one with a deliberate bug, which
- * the checker must then find.
+ * <p>A method that returns a {@code Rejection} returns the reason why a step cannot run now, or null if it can. The
+ * small protected methods exist so that a subclass can override one with a deliberate bug, which the checker must then
+ * find.
  */
 public class Migrate extends KernelPath {
     public Migrate(Core k) {
@@ -108,13 +94,13 @@ public class Migrate extends KernelPath {
      * and the folio lock.
      */
     public long isolate(@PfnNo int page) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = isolateGuard(pfn);
+        @PfnNo int source = k.frames.head(page);
+        Rejection rejection = isolateGuard(source);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.frames.get(pfn);
-        k.frames.setLock(pfn, FolioLock.MIGRATION);
+        k.frames.get(source);
+        k.frames.setLock(source, FolioLock.MIGRATION);
         return ResultCode.OK;
     }
 
@@ -150,12 +136,7 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // Call the hook arch_unmap_one, which may save the page's tags. The calls around it permit it to allocate
-        // memory. FailNth.NEVER means that no allocation failure is injected.
-        k.tagAccess.beginAllocations(FailNth.NEVER);
-        boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
-        k.tagAccess.endAllocations();
-        if (!saved) {
+        if (!saveTagsOfPte(mm, va, pte, pfn)) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
@@ -163,7 +144,7 @@ public class Migrate extends KernelPath {
             // The page is pinned, so it must stay mapped. Linux finds that out only after it has cleared the PTE, and
             // then restores the PTE. Do the same here.
             k.mapping.clearAndRestore(mm, va);
-            // Let the architecture undo migrateOne.
+            // Let the architecture undo saveTagsOfPte.
             k.arch.remapOne(mm, va, pte, pfn);
             return ResultCode.failed(Errno.EBUSY);
         }
@@ -174,6 +155,17 @@ public class Migrate extends KernelPath {
         k.frames.removeRmap(pfn);
         putMapping(pfn);
         return ResultCode.OK;
+    }
+
+    /**
+     * {@code arch_unmap_one}: lets the architecture save the page's tags. Returns false if it has no memory for them.
+     */
+    private boolean saveTagsOfPte(int mm, @VpnNo int va, long pte, @PfnNo int pfn) {
+        // Permit the hook to allocate memory, and inject no allocation failure.
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
+        k.tagAccess.endAllocations();
+        return saved;
     }
 
     /** Transfers the dirty bit of a removed PTE to its folio. */
@@ -211,24 +203,23 @@ public class Migrate extends KernelPath {
      * @param to the first frame of the destination, or {@link Ids#NO_PFN} to make the allocation fail with ENOMEM
      */
     public long copy(@PfnNo int page, @PfnNo int to) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = copyGuard(pfn, to);
+        @PfnNo int source = k.frames.head(page);
+        Rejection rejection = copyGuard(source, to);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         if (to == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
-        if (k.frames.migrationTo(pfn) == Ids.NO_PFN) {
-            allocDestination(pfn, to);
+        if (k.frames.migrationTo(source) == Ids.NO_PFN) {
+            allocDestination(source, to);
         }
-        // An "empty" destination is allocated, but not yet copied to.
         k.frames.setAwaitsCopy(to, false);
-        copyPages(to, pfn);
+        copyPages(to, source);
         return ResultCode.OK;
     }
 
-    /** {@code get_new_folio}: allocates and locks a destination, and marks it <em>empty</em>: not yet copied to. */
+    /** {@code get_new_folio}: allocates and locks a destination, to which nothing is copied yet. */
     void allocDestination(@PfnNo int pfn, @PfnNo int to) {
         k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
@@ -261,9 +252,9 @@ public class Migrate extends KernelPath {
     }
 
     /**
-     * Whether the destination must be <em>taggable</em>, that is, able to have tags. This matters only on machines with
-     * <em>dynamic</em> tag storage, where some frames can never have tags. There the destination must be taggable if
-     * the source has tags or memory reserved for tags, or if a {@code VM_MTE} VMA uses the source.
+     * Whether the destination must be able to have tags. That matters only on machines with <em>dynamic</em> tag
+     * storage, where some frames can never have tags. Those frames will not do if the source has tags or memory
+     * reserved for tags, or if a {@code VM_MTE} VMA uses the source.
      */
     protected boolean needsTaggableDestination(@PfnNo int pfn) {
         boolean sourceUsesTags = k.storage.needsTaggableDestination(pfn);
@@ -272,20 +263,25 @@ public class Migrate extends KernelPath {
 
     /** Whether any {@code VM_MTE} VMA has a PTE or migration entry for the folio. */
     private boolean inTaggedVma(@PfnNo int pfn) {
+        @PfnNo int head = k.frames.head(pfn);
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            for (int i = 0; k.mms.alive(mm) && i < k.geometry.vas(); i++) {
+            if (!k.mms.alive(mm)) {
+                continue;
+            }
+            for (int i = 0; i < k.geometry.vas(); i++) {
                 @VpnNo int va = Ids.vpn(i);
-                long pte = k.mms.pte(mm, va);
-                boolean migratesThisFolio =
-                        PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == k.frames.head(pfn);
-                boolean mapsThisFolio =
-                        PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn);
-                if ((migratesThisFolio || mapsThisFolio) && VmaFlags.mte(k.mms.vma(mm, va))) {
+                if (refersToFolio(k.mms.pte(mm, va), head) && VmaFlags.mte(k.mms.vma(mm, va))) {
                     return true;
                 }
             }
         }
         return false;
+    }
+
+    /** Whether the PTE maps a page of the folio, or is a migration entry for such a page. */
+    private boolean refersToFolio(long pte, @PfnNo int head) {
+        return (PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == head)
+                || (PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == head);
     }
 
     /** {@code folio_copy}: page by page. */
@@ -313,30 +309,30 @@ public class Migrate extends KernelPath {
      * @param busy whether to act as if another thread held a brief extra reference to the folio
      */
     public long move(@PfnNo int page, boolean busy) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = requireUncommittedCopy(pfn);
+        @PfnNo int source = k.frames.head(page);
+        Rejection rejection = requireUncommittedCopy(source);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         // The destination is allocated, but nothing was copied to it yet.
-        if (k.frames.awaitsCopy(pfn)) {
+        if (k.frames.awaitsCopy(source)) {
             return ResultCode.rejected(Rejection.NOT_COPIED);
         }
-        if (hasExtraReference(pfn, busy)) {
+        if (hasExtraReference(source, busy)) {
             return ResultCode.failed(Errno.EAGAIN);
         }
-        @PfnNo int to = k.frames.migrationTo(pfn);
-        moveDirty(to, pfn);
+        @PfnNo int destination = k.frames.migrationTo(source);
+        moveDirty(destination, source);
         // The destination inherits the marks of MADV_FREE and of KSM.
-        k.frames.setLazyFree(to, k.frames.lazyFree(pfn));
-        k.frames.setKsm(to, k.frames.ksm(pfn));
-        if (k.frames.inSwapCache(pfn)) {
-            moveSlot(to, pfn, k.frames.slot(pfn));
+        k.frames.setLazyFree(destination, k.frames.lazyFree(source));
+        k.frames.setKsm(destination, k.frames.ksm(source));
+        if (k.frames.inSwapCache(source)) {
+            moveSlot(destination, source, k.frames.slot(source));
         }
-        if (k.cache.holds(pfn)) {
-            moveInFile(to, pfn);
+        if (k.cache.holds(source)) {
+            moveInFile(destination, source);
         }
-        k.frames.setMigrationTo(pfn, to, /* moved= */ true);
+        k.frames.setMigrationTo(source, destination, /* moved= */ true);
         return ResultCode.OK;
     }
 
@@ -375,15 +371,15 @@ public class Migrate extends KernelPath {
 
     /** {@code migrate_folio_undo_dst}: frees the destination. {@link #remap} will then map the source again. */
     public long undo(@PfnNo int page) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = requireUncommittedCopy(pfn);
+        @PfnNo int source = k.frames.head(page);
+        Rejection rejection = requireUncommittedCopy(source);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        @PfnNo int to = k.frames.migrationTo(pfn);
-        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
-        k.frames.setAwaitsCopy(to, false);
-        putDestination(to);
+        @PfnNo int destination = k.frames.migrationTo(source);
+        k.frames.setMigrationTo(source, Ids.NO_PFN, /* moved= */ false);
+        k.frames.setAwaitsCopy(destination, false);
+        putDestination(destination);
         return ResultCode.OK;
     }
 
@@ -405,7 +401,7 @@ public class Migrate extends KernelPath {
         long entry = k.mms.pte(mm, va);
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
-        // Set PageAnonExclusive again if the entry has recorded it. A shmem page is never exclusive.
+        // A shmem page is never exclusive.
         boolean becomesExclusive = exclusive(entry) && !k.cache.holds(pfn);
         k.mapping.prepareRemap(pfn, becomesExclusive);
         k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
@@ -475,25 +471,25 @@ public class Migrate extends KernelPath {
      * while a migration entry is left.
      */
     public long finish(@PfnNo int page) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = requireIsolated(pfn);
+        @PfnNo int source = k.frames.head(page);
+        Rejection rejection = requireIsolated(source);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (hasUncommittedDestination(pfn)) {
+        if (hasUncommittedDestination(source)) {
             return ResultCode.rejected(Rejection.NOT_MOVED);
         }
-        for (int i = 0; i < k.frames.pages(pfn); i++) {
-            if (hasMigrationEntries(Ids.pfn(pfn + i))) {
+        for (int i = 0; i < k.frames.pages(source); i++) {
+            if (hasMigrationEntries(Ids.pfn(source + i))) {
                 return ResultCode.rejected(Rejection.STILL_MIGRATING);
             }
         }
-        @PfnNo int to = k.frames.migrationTo(pfn);
-        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
-        // unlock also drops the reference that migration held. That frees a moved source, unless it has other users.
-        k.release.unlock(pfn);
-        if (to != Ids.NO_PFN) {
-            k.release.unlock(to);
+        @PfnNo int destination = k.frames.migrationTo(source);
+        k.frames.setMigrationTo(source, Ids.NO_PFN, /* moved= */ false);
+        // This frees a moved source, unless it has other users.
+        k.release.unlock(source);
+        if (destination != Ids.NO_PFN) {
+            k.release.unlock(destination);
         }
         return ResultCode.OK;
     }

@@ -105,11 +105,14 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // Test one page of each run of pages with equal VMA flags. The other pages of the run give the same answer.
-        for (int i = 0; i < len; i += k.mms.vmaRunLength(mm, Ids.vpn(va + i), len - i)) {
-            if (!VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va + i)))) {
+        int checked = 0;
+        while (checked < len) {
+            @VpnNo int next = Ids.vpn(va + checked);
+            if (!VmaFlags.mapped(k.mms.vma(mm, next))) {
                 return Rejection.NOT_MAPPED;
             }
+            // Skip the following pages that have the same VMA flags.
+            checked += k.mms.vmaRunLength(mm, next, len - checked);
         }
         return null;
     }

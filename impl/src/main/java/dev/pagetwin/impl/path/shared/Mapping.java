@@ -106,7 +106,7 @@ public class Mapping extends KernelPath {
         k.mms.tables().setAll(mm, va, firstPte, pages);
     }
 
-    /** Restores {@code PageAnonExclusive}, if {@code exclusive}, before a page is remapped ({@code RMAP_EXCLUSIVE}). */
+    /** {@code RMAP_EXCLUSIVE}: before a page is mapped again, gives it {@code PageAnonExclusive} if it had that. */
     public void prepareRemap(@PfnNo int pfn, boolean exclusive) {
         if (exclusive) {
             k.frames.setAnonExclusive(pfn, true);
@@ -125,7 +125,7 @@ public class Mapping extends KernelPath {
         return true;
     }
 
-    /** Whether {@link #tryShare} would fail. */
+    /** Whether the page has {@code PageAnonExclusive} and a pin. Such a page can be neither shared nor unmapped. */
     public boolean staysExclusive(@PfnNo int pfn) {
         return k.frames.anonExclusive(pfn) && maybePinned(pfn);
     }

@@ -15,8 +15,7 @@ import dev.pagetwin.spec.id.VpnNo;
  * bug.
  *
  * <p>A slot's <em>swap count</em> is the number of swap entries that refer to it. The slot is in use while that count
- * is above 0, or while the slot has the flag {@code SWAP_HAS_CACHE}. An unused slot may wait in the
- * <em>swap slot cache</em> before it is freed. Despite its name, that cache is not the swap cache: it holds no pages.
+ * is above 0, or while the slot has the flag {@code SWAP_HAS_CACHE}.
  *
  * <p>For example, the last process that maps a page in the swap cache exits. {@link #unmap} removes the mapping. No
  * swap entry refers to the slot, so {@link #freeSwapCache} takes the page out of the swap cache, which releases the
@@ -29,10 +28,7 @@ public class Release extends KernelPath {
 
     // ---- pages
 
-    /**
-     * Unlocks a folio, and also drops a reference. Reclaim and migration take the lock and a reference together when
-     * they isolate a folio, and this method undoes both.
-     */
+    /** Unlocks a folio and drops a reference. Reclaim and migration have taken both when they isolated the folio. */
     public void unlock(@PfnNo int pfn) {
         k.frames.setLock(pfn, FolioLock.NONE);
         put(pfn);
@@ -91,7 +87,8 @@ public class Release extends KernelPath {
     }
 
     /**
-     * {@code free_swap_slot}: puts an unused slot in the swap slot cache. Frees the slot at once instead if that cache
+     * {@code free_swap_slot}: lets an unused slot wait in the <em>slot cache</em>, from which it is freed later.
+     * Despite its name, that is not the swap cache: it holds no pages. Frees the slot at once instead if the slot cache
      * is disabled, or if a swapoff is running.
      */
     protected void freeSwapSlot(@SlotNo int slot) {
@@ -136,12 +133,12 @@ public class Release extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         @SlotNo int slot = k.frames.slot(head);
         int pages = k.frames.pages(pfn);
-        // As in put_swap_folio: if no slot of a large folio has a swap entry, the slots bypass the swap slot cache.
-        boolean skipsSlotCache = pages > 1 && !swapped(pfn);
+        // As in put_swap_folio: if no slot of a large folio has a swap entry, all its slots are freed at once.
+        boolean freesAtOnce = pages > 1 && !swapped(pfn);
         k.frames.setSlot(pfn, Ids.NO_SLOT);
         for (int i = 0; i < pages; i++) {
             k.swap.deleteCache(Ids.slot(slot + i), Ids.pfn(head + i));
-            if (skipsSlotCache) {
+            if (freesAtOnce) {
                 swapRangeFree(Ids.slot(slot + i));
             } else {
                 freeIfUnused(Ids.slot(slot + i));
