@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.CopyRace;
+import dev.pagetwin.checker.reviews.ReservationGrid;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.WorkloadSize;
 import dev.pagetwin.checker.reviews.report.PoliciesReport;
@@ -21,7 +22,7 @@ final class TagStorageReview {
     /** Checks that the series reserves the right blocks, and then searches a race of mprotect with migration. */
     static TagStorageReport answerQuestions(ReviewSession session) {
         List<BlockReservation.Question> questions = BlockReservation.questions();
-        List<BlockReservation.Row> neededAndReservedBlocks = BlockReservation.grid();
+        List<ReservationGrid.Row> neededAndReservedBlocks = ReservationGrid.rows();
         // The part about the blocks needs no search, so it can be printed at once.
         TagStorageReport blocksOnly = new TagStorageReport(
                 questions, neededAndReservedBlocks, /* race= */ List.of(), /* interrupted= */ false);

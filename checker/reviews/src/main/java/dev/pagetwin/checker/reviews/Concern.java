@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.reviews;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -31,5 +33,25 @@ public record Concern(
     /** A question expected to pass once the series' known bugs are fixed. */
     static Concern passingOnceFixed(String question, String property, String preset) {
         return new Concern(question, property, preset, /* bug= */ null, /* asPosted= */ false);
+    }
+
+    /** A question that uncovers a known bug. The list of known bugs gives the property and the preset. */
+    static Concern uncovering(String question, String bugId) {
+        return new Concern(question, Review.requireSeededBug(bugId));
+    }
+
+    /**
+     * A question that uncovers a bug which a released kernel has too. The steps of such a bug must not be committed
+     * (see counterexamples/README.md), so a search of this design and preset must find them.
+     *
+     * @param compare {@code STATE} to compare the whole state with the specification's, or {@code RESULTS} to compare
+     *     only the results of steps
+     * @param property the check that must fail, or {@link SeededBug#AGREEMENT} if any failure counts
+     */
+    static Concern uncoveringWithheld(
+            String question, String bugId, Design design, String preset, Compare compare, String property) {
+        SeededBug bug = new SeededBug(
+                bugId, /* category= */ design.name(), preset, compare, property, /* origin= */ question, design);
+        return new Concern(question, bug);
     }
 }

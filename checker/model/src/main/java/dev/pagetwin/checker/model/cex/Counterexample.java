@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.twin.harm.ImpactRun;
+import dev.pagetwin.checker.model.twin.harm.RiskReplay;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
@@ -86,7 +87,7 @@ public record Counterexample(
             if (immediate != null) {
                 return immediate;
             }
-            Harm risk = ImpactRun.findRisk(cex.bounds(), design, cex.compare(), cex.ops());
+            Harm risk = RiskReplay.findRisk(cex.bounds(), design, cex.compare(), cex.ops());
             return risk == null ? null : new End(List.of(), risk);
         }
 

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.BlockReservation.Formula;
 import dev.pagetwin.checker.reviews.BlockReservation.Question;
 import dev.pagetwin.checker.reviews.BlockReservation.Reserved;
-import dev.pagetwin.checker.reviews.BlockReservation.Row;
+import dev.pagetwin.checker.reviews.ReservationGrid.Row;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

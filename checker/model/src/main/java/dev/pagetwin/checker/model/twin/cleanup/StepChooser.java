@@ -91,8 +91,8 @@ public abstract class StepChooser {
     protected final @Nullable Op firstPossibleAtMappings(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
         List<MmId> mms = m.mms().keys();
         int firstMm = firstMappingProcess(mms.size());
-        for (int turn = 0; turn < mms.size(); turn++) {
-            MmId mm = mms.get((firstMm + turn) % mms.size());
+        for (int i = 0; i < mms.size(); i++) {
+            MmId mm = mms.get((firstMm + i) % mms.size());
             Mm addressSpace = m.mm(mm);
             for (int index = 0; index < m.bounds().vas(); index++) {
                 Va va = Va.of(index);

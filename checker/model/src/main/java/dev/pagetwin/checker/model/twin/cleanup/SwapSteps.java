@@ -45,18 +45,19 @@ final class SwapSteps {
         Folio folio = m.folio(head);
         if (folio.lock() == FolioLock.PAGEOUT) {
             Op unmap = chooser.firstPossibleAtMappings(m, head, Pageout.Unmap::new);
-            return unmap != null
-                    ? unmap
-                    : chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
+            if (unmap != null) {
+                return unmap;
+            }
+            return chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
         }
         if (folio.lock() == FolioLock.RECLAIM) {
             // The folio can be written or dropped only after its last PTE is unmapped. Until then, unmap a PTE.
             Op writeOrDrop =
                     folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
-            Op afterUnmap = chooser.firstPossible(m, writeOrDrop);
-            return afterUnmap != null
-                    ? afterUnmap
-                    : chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+            if (chooser.firstPossible(m, writeOrDrop) != null) {
+                return writeOrDrop;
+            }
+            return chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
         // The folio is not isolated yet. Isolate it, but first end a write to swap that is in progress.
         Op endWriteOrIsolate = chooser.firstPossible(

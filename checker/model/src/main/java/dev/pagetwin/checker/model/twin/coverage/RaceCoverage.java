@@ -24,7 +24,7 @@ public final class RaceCoverage implements Serializable {
             .collect(Collectors.toUnmodifiableMap(Ops.KINDS::get, Function.identity()));
 
     /** How often each race occurred, with a row for each activity and a column for each kind of operation. */
-    private final long[][] taken = new long[InFlight.ALL.size()][Ops.KINDS.size()];
+    private final long[][] counts = new long[InFlight.ALL.size()][Ops.KINDS.size()];
 
     /** A race between an operation and an in-progress activity. */
     public record Race(InFlight inFlight, OpKind kind) {
@@ -41,21 +41,21 @@ public final class RaceCoverage implements Serializable {
         // "active &= active - 1" clears the lowest set bit.
         for (long active = InFlight.activeIn(before); active != 0; active &= active - 1) {
             int activity = Long.numberOfTrailingZeros(active);
-            taken[activity][column]++;
+            counts[activity][column]++;
         }
     }
 
     void add(RaceCoverage other) {
-        for (int i = 0; i < taken.length; i++) {
-            for (int j = 0; j < taken[i].length; j++) {
-                taken[i][j] += other.taken[i][j];
+        for (int i = 0; i < counts.length; i++) {
+            for (int j = 0; j < counts[i].length; j++) {
+                counts[i][j] += other.counts[i][j];
             }
         }
     }
 
     /** How often a race occurred. The arguments are indices into {@link InFlight#ALL} and {@link Ops#KINDS}. */
     public long taken(int inFlight, int kind) {
-        return taken[inFlight][kind];
+        return counts[inFlight][kind];
     }
 
     /** The races that never occurred, except for those that {@link ImpossibleRaces} rules out. */
@@ -87,7 +87,7 @@ public final class RaceCoverage implements Serializable {
     /** The number of distinct races that occurred. */
     public int reached() {
         int covered = 0;
-        for (long[] row : taken) {
+        for (long[] row : counts) {
             for (long count : row) {
                 if (count > 0) {
                     covered++;
@@ -109,9 +109,9 @@ public final class RaceCoverage implements Serializable {
 
     /** Visits every combination, ordered by in-progress activity, then by operation. */
     public void forEach(Visitor visitor) {
-        for (int i = 0; i < taken.length; i++) {
-            for (int j = 0; j < taken[i].length; j++) {
-                visitor.visit(new Race(InFlight.ALL.get(i), Ops.KINDS.get(j)), taken[i][j]);
+        for (int i = 0; i < counts.length; i++) {
+            for (int j = 0; j < counts[i].length; j++) {
+                visitor.visit(new Race(InFlight.ALL.get(i), Ops.KINDS.get(j)), counts[i][j]);
             }
         }
     }

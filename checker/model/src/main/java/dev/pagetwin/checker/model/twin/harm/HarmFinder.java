@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import dev.pagetwin.checker.model.twin.harm.StoreHistory.Kind;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Checks.Place;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -15,53 +13,21 @@ import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes a failure in terms of the harm that it has already done to user space, such as lost tags or a leak. {@link
- * ImpactRun} calls this class after the implementation has departed from the specification. {@link RiskFinder} looks
- * for harm that may still follow.
+ * Finds the harm that a wrong state of the implementation has already done to user space, such as lost tags or a leak.
+ * {@link RiskFinder} looks for harm that may still follow.
  *
- * <p>Most harms are violations of a <em>property</em>. That is an invariant (a rule about a state) or a monitor (a rule
- * about the PTE writes, TLB flushes and other hardware events of a step). The {@link Place} of a violation is a list of
- * ids, such as the process A and the address v0. Each property has a template for the sentence in the report, and
- * {@link HarmTemplates} fills in these ids.
+ * <p>The search looks at four things in turn: the invariants (rules about a state), the monitors (rules about the PTE
+ * writes, TLB flushes and other hardware events of a step), the reference counts, and the memory type of each PTE.
+ *
+ * <p>A rule is violated at a {@link Place}, which is a list of ids, such as the process A and the address v0.
  */
 final class HarmFinder {
-    /** The property name for a harm that violates no particular rule, but differs from the specification. */
-    private static final String AGREEMENT = "Agreement";
-
-    /**
-     * A template that speaks of what a process has stored. It may be used only if the process has made such a store.
-     *
-     * @param kinds what the process must have stored: data, tags, or either
-     */
-    private record OwnStore(String template, Set<Kind> kinds) {}
-
-    /**
-     * More specific templates, by the name of the invariant. Such a template replaces the invariant's general template
-     * if the process has itself stored the lost content, and has not just inherited it from a fork, for example.
-     */
-    private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
-            "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
-            "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
-            "EmptyEntryReadsZero", new OwnStore("the page that {0} stored to at {1} is gone", StoreHistory.ANY_KIND),
-            "ZeroPageReadsZero",
-                    new OwnStore("{0} reads zeroes at {1} where it stored something", StoreHistory.ANY_KIND),
-            "OnlyLazyFreeIsDiscardable",
-                    new OwnStore(
-                            "the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
-
-    /** The invariants that are violated by a wrong read, each with the kind of content that was read. */
-    private static final Map<String, Kind> WRONG_READS =
-            Map.of("ProgramReadsItsData", Kind.DATA, "ProgramReadsItsTags", Kind.TAGS);
-
     private HarmFinder() {}
 
     /**
@@ -74,10 +40,11 @@ final class HarmFinder {
     static @Nullable Harm findHarm(
             Machine before, List<HardwareEvent> events, Machine after, Accounting accounting, StoreHistory stores) {
         for (Invariant invariant : Invariants.ALL) {
-            // harm() is the invariant's template. It is empty if user space cannot see a violation.
-            Place place = invariant.harm().isEmpty() ? null : firstViolation(invariant, after, accounting);
+            // harm() is the sentence for the report. Only an invariant that matters to user space has one.
+            boolean isUserVisible = !invariant.harm().isEmpty();
+            Place place = isUserVisible ? firstViolation(invariant, after, accounting) : null;
             if (place != null) {
-                return harmOf(invariant, place, after, stores);
+                return InvariantHarm.describe(invariant, place, after, stores);
             }
         }
         for (Monitor monitor : Monitors.ALL) {
@@ -98,47 +65,6 @@ final class HarmFinder {
         Checks checks = new Checks();
         invariant.judge(m, accounting, checks);
         return checks.broken().isEmpty() ? null : checks.broken().get(0);
-    }
-
-    /** The harm of a violated invariant. Uses a template from {@link #AFTER_OWN_STORE} if one applies. */
-    private static Harm harmOf(Invariant invariant, Place place, Machine m, StoreHistory stores) {
-        String name = invariant.name();
-        // Leaked tags and wrong reads have their own types of Harm, and need no template.
-        if (name.equals(Harm.LeakedTags.PROPERTY)) {
-            return new Harm.LeakedTags(name, place.toString());
-        }
-        Kind wrongRead = WRONG_READS.get(name);
-        // The place of a wrong read is a process and an address.
-        if (wrongRead != null
-                && place.parts().get(0) instanceof MmId mm
-                && place.parts().get(1) instanceof Va va) {
-            return new Harm.WrongRead(name, wrongRead, mm, va);
-        }
-        OwnStore ownStore = AFTER_OWN_STORE.get(name);
-        if (ownStore != null && hasStoredAt(place, ownStore.kinds(), m, stores)) {
-            return HarmTemplates.fill(name, ownStore.template(), place);
-        }
-        return HarmTemplates.fill(name, invariant.harm(), place);
-    }
-
-    /**
-     * Whether a store of one of these kinds has written the content that the place should have. The place must consist
-     * of two ids: either a process and an address, or any id and then an offset in the shmem file. Otherwise the result
-     * is false.
-     */
-    private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, StoreHistory stores) {
-        List<Object> parts = place.parts();
-        if (parts.size() != 2) {
-            return false;
-        }
-        if (parts.get(0) instanceof MmId mm && parts.get(1) instanceof Va va) {
-            boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
-            return isMapped && stores.hasStoredContent(kinds, mm, va, m.stored(mm, va));
-        }
-        // ghost() is the specification's record of what user space has last stored at each offset.
-        return parts.get(1) instanceof Offset offset
-                && m.file().ghost().has(offset)
-                && stores.hasStoredSharedContent(kinds, m.file().ghost().at(offset));
     }
 
     /**
@@ -190,41 +116,10 @@ final class HarmFinder {
                 Pte.Present entry = mm.present(va);
                 if (entry != null && entry.tagged() != mm.vmas().at(va).mte()) {
                     String effect = entry.tagged() ? "tag-checked without PROT_MTE" : "no longer tag-checked";
-                    return disagreement("accesses by ", id, " to ", va, " are ", effect);
+                    return Harms.disagreement("accesses by ", id, " to ", va, " are ", effect);
                 }
             }
         }
         return null;
-    }
-
-    // ---- sentences for harms that ImpactRun or RiskFinder has detected
-
-    /** A livelock: the step is retried from an unchanged state. */
-    static Harm livelock(String step) {
-        return disagreement(step, " retries forever");
-    }
-
-    /**
-     * The effect of violating a {@link Liveness} property. There are two: every call can finish, and all memory can be
-     * freed in the end.
-     */
-    static Harm stalled(String property) {
-        boolean hangs = property.equals(Liveness.CALLS_FINISH.property());
-        return Harm.Event.of(property, hangs ? "a task hangs" : "memory leaks at teardown");
-    }
-
-    /** A wrong value returned to user space. */
-    static Harm wrongResult(String call, String expected, String answer) {
-        return disagreement(call, " should return ", expected, ", but returns ", answer);
-    }
-
-    /** A step has taken a page away, although someone else still holds a reference to it. */
-    static Harm stolenPage(String step) {
-        return disagreement(step, " takes away a page that is still referenced");
-    }
-
-    /** A harm with the property {@link #AGREEMENT}. The words and ids of {@code phrase} are joined to a sentence. */
-    static Harm.Event disagreement(Object... phrase) {
-        return Harm.Event.of(AGREEMENT, phrase);
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import static dev.pagetwin.checker.model.twin.harm.HarmFinder.disagreement;
+import static dev.pagetwin.checker.model.twin.harm.Harms.disagreement;
 
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks.Place;
@@ -18,12 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds a <em>risk</em> in the implementation's state after a failed step: something wrong that has lost nothing yet,
- * but may lead to a loss. An example is a dirty page that is marked clean. {@link ImpactRun} asks for a risk if {@link
- * HarmFinder} finds no actual loss. A risk is returned as a {@link Harm}, which holds a sentence for the report.
- * {@code disagreement(...)} builds such a sentence by concatenating its arguments.
+ * but may lead to a loss. An example is a dirty page that is marked clean. A report names a risk if {@link HarmFinder}
+ * finds no actual loss.
  *
- * <p>Throughout, {@code before} is the state before the failed step, {@code after} is the implementation's state after
- * it, and {@code expected} is the specification's state after it.
+ * <p>A risk is returned as a {@link Harm}, which holds a sentence for the report. {@code disagreement(...)} builds such
+ * a sentence by concatenating its arguments.
  */
 final class RiskFinder {
     private RiskFinder() {}
@@ -31,6 +30,9 @@ final class RiskFinder {
     /**
      * The first risk that the failed step has left, or null.
      *
+     * @param before the state before the failed step
+     * @param expected the specification's state after the step
+     * @param actual the implementation's state after the step
      * @param accounting the implementation's reference counts
      * @param stores what each process has stored during the run. This only affects the wording
      * @param sameResult whether both sides returned the same result. If not, their folios may differ for a good reason,
@@ -39,76 +41,76 @@ final class RiskFinder {
     static @Nullable Harm findRisk(
             Machine before,
             Machine expected,
-            Machine after,
+            Machine actual,
             Accounting accounting,
             StoreHistory stores,
             boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
-            // risk() is a template for the sentence. It is empty if a violation of this invariant is no risk. The place
-            // of a violation is the ids that fill the template, such as a process and an address.
-            Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, after, accounting);
+            // risk() is the sentence for the report. Only an invariant whose violation is a risk has one.
+            Place place = invariant.risk().isEmpty() ? null : HarmFinder.firstViolation(invariant, actual, accounting);
             if (place != null) {
                 return HarmTemplates.fill(invariant.name(), invariant.risk(), place);
             }
         }
-        Harm risk = findWrongMapping(before, expected, after);
+        Harm risk = findWrongMapping(before, expected, actual);
         if (risk == null) {
-            risk = findWronglyCleanPage(expected, after, stores);
+            risk = findWronglyCleanPage(expected, actual, stores);
         }
         if (risk == null && sameResult) {
-            risk = findWrongFolio(expected, after);
+            risk = findWrongFolio(expected, actual);
         }
         return risk;
     }
 
     /** Finds a VMA or PTE whose attributes differ from those that the process has requested. */
-    private static @Nullable Harm findWrongMapping(Machine before, Machine expected, Machine after) {
-        for (MmId id : after.mms().keys()) {
-            Mm actual = after.mm(id);
-            // If the specification lacks this process, compare its VMAs with themselves. Then only a PTE can be wrong.
-            Mm specified = expected.mms().has(id) ? expected.mm(id) : actual;
-            for (Va va : actual.vmas().keys()) {
-                Vma vma = actual.vmas().at(va);
-                Pte pte = actual.ptes().get(va);
-                if (!specified.vmas().has(va)) {
-                    return disagreement(id, " has a VMA at ", va, " that it did not request");
-                }
-                if (specified.vmas().at(va).mte() && !vma.mte()) {
-                    return disagreement("accesses by ", id, " to ", va, " are no longer tag-checked");
-                }
-                boolean wasPresent = before.mms().has(id) && before.mm(id).present(va) != null;
-                // An mlocked page that was already in swap before the step may stay there. Only a new swap-out is
-                // wrong.
-                if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
-                    return disagreement(id, " has mlocked ", va, ", but it is swapped out");
-                }
-                // A PTE must not permit more than its VMA, and a greater Prot permits more. The exception is a call
-                // that holds the mmap lock: it may have changed the VMA, but not yet its PTEs.
-                if (!after.mmapLocked(id)
-                        && pte instanceof Pte.Mapped entry
-                        && entry.prot().compareTo(vma.prot()) > 0) {
-                    return disagreement(id, " has a PTE at ", va, " that permits more than its VMA");
+    private static @Nullable Harm findWrongMapping(Machine before, Machine expected, Machine actual) {
+        for (MmId id : actual.mms().keys()) {
+            for (Va va : actual.mm(id).vmas().keys()) {
+                Harm risk = findWrongMappingAt(id, va, before, expected, actual);
+                if (risk != null) {
+                    return risk;
                 }
             }
         }
         return null;
     }
 
+    private static @Nullable Harm findWrongMappingAt(MmId id, Va va, Machine before, Machine expected, Machine actual) {
+        Vma vma = actual.mm(id).vmas().at(va);
+        Pte pte = actual.mm(id).ptes().get(va);
+        if (expected.mms().has(id)) {
+            Mm requested = expected.mm(id);
+            if (!requested.vmas().has(va)) {
+                return disagreement(id, " has a VMA at ", va, " that it did not request");
+            }
+            if (requested.vmas().at(va).mte() && !vma.mte()) {
+                return disagreement("accesses by ", id, " to ", va, " are no longer tag-checked");
+            }
+        }
+        // An mlocked page that was already in swap before the step may stay there. Only a new swap-out is wrong.
+        boolean wasPresent = before.mms().has(id) && before.mm(id).present(va) != null;
+        if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
+            return disagreement(id, " has mlocked ", va, ", but it is swapped out");
+        }
+        // A call that holds the mmap lock may have changed the VMA, but not yet its PTEs.
+        if (!actual.mmapLocked(id) && pte instanceof Pte.Mapped entry && permitsMore(entry, vma)) {
+            return disagreement(id, " has a PTE at ", va, " that permits more than its VMA");
+        }
+        return null;
+    }
+
+    private static boolean permitsMore(Pte.Mapped pte, Vma vma) {
+        return pte.prot().compareTo(vma.prot()) > 0;
+    }
+
     /** Finds a page of a process that is dirty in the specification, but that the implementation treats as clean. */
-    private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine after, StoreHistory stores) {
-        for (MmId id : after.mms().keys()) {
+    private static @Nullable Harm findWronglyCleanPage(Machine expected, Machine actual, StoreHistory stores) {
+        for (MmId id : actual.mms().keys()) {
             if (!expected.mms().has(id)) {
                 continue;
             }
-            for (Va va : after.mm(id).ptes().keys()) {
-                Pte pte = after.mm(id).ptes().at(va);
-                Pfn expectedFolio = folioOf(expected, expected.mm(id).ptes().get(va));
-                Pfn actualFolio = folioOf(after, pte);
-                boolean mustBeDirty = expectedFolio != null && isDirty(expected, expectedFolio);
-                // If the PTE is a swap entry and no folio is in the swap cache, the implementation relies on the copy
-                // in swap. That amounts to treating the page as clean.
-                boolean countsAsClean = actualFolio == null ? pte instanceof Pte.Swap : !isDirty(after, actualFolio);
-                if (mustBeDirty && countsAsClean) {
+            for (Va va : actual.mm(id).ptes().keys()) {
+                if (isWronglyClean(id, va, expected, actual)) {
                     boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
                             && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
                     Harm.Event event = wasStoredByProcess
@@ -119,6 +121,16 @@ final class RiskFinder {
             }
         }
         return null;
+    }
+
+    private static boolean isWronglyClean(MmId id, Va va, Machine expected, Machine actual) {
+        Pte pte = actual.mm(id).ptes().at(va);
+        Pfn expectedFolio = folioOf(expected, expected.mm(id).ptes().get(va));
+        Pfn actualFolio = folioOf(actual, pte);
+        boolean mustBeDirty = expectedFolio != null && isDirty(expected, expectedFolio);
+        // A page that is only in swap counts as clean, because the implementation relies on the copy there.
+        boolean countsAsClean = actualFolio == null ? pte instanceof Pte.Swap : !isDirty(actual, actualFolio);
+        return mustBeDirty && countsAsClean;
     }
 
     /**
@@ -148,20 +160,20 @@ final class RiskFinder {
     }
 
     /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
-    private static @Nullable Harm findWrongFolio(Machine expected, Machine after) {
-        boolean noCallInProgress = !after.mms().any(mm -> mm.call() != null);
+    private static @Nullable Harm findWrongFolio(Machine expected, Machine actual) {
+        boolean noCallInProgress = !actual.mms().any(mm -> mm.call() != null);
         for (Pfn page : expected.folios().keys()) {
-            Folio actual = after.folios().get(page);
-            if (actual == null) {
+            Folio folio = actual.folios().get(page);
+            if (folio == null) {
                 // No folio starts at this frame. That is a risk only if the frame is free, not if it is a tail page.
-                if (after.free(page)) {
+                if (actual.free(page)) {
                     return disagreement("page frame ", page, " is freed while still in use");
                 }
             } else if (noCallInProgress
-                    && actual.locked()
+                    && folio.locked()
                     && !expected.folio(page).locked()) {
                 return disagreement("page frame ", page, " is never unlocked").withConsequence("its waiters hang");
-            } else if (isDirty(expected, page) && !isDirty(after, page)) {
+            } else if (isDirty(expected, page) && !isDirty(actual, page)) {
                 return disagreement("page frame ", page, " is wrongly marked clean")
                         .withConsequence("reclaim may discard its content");
             }

@@ -37,7 +37,7 @@ public final class StoreHistory {
      * Stands for the value of a racing store, which another CPU makes in the middle of a step. In the model, such a
      * store writes the value that is already there. So it matches any value.
      */
-    private static final int SAME_VALUE = -1;
+    private static final int ANY_VALUE = -1;
 
     private static final int ONE_PAGE = 1;
 
@@ -45,7 +45,7 @@ public final class StoreHistory {
     private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
         /** Whether this store wrote the value. A store of tag 0 does not count, since untagged memory has tag 0 too. */
         boolean wrote(int expected) {
-            if (value == SAME_VALUE) {
+            if (value == ANY_VALUE) {
                 return true;
             }
             return value == expected && (kind == Kind.DATA || value != 0);
@@ -60,15 +60,15 @@ public final class StoreHistory {
 
     /** Records what a step has stored. A step can store something itself, and can also carry a racing store. */
     public void add(Op step, Result result) {
-        // A racing store counts even if the step fails. "race" is null for an ordinary step.
+        // Another CPU may store to a page in the middle of the step. That store counts even if the step fails.
         PteRace race = Raced.accessDuring(step);
         if (race != null && race.access() == RacingAccess.STORE) {
-            writes.add(new Write(Kind.DATA, race.mm(), race.va(), ONE_PAGE, SAME_VALUE));
+            writes.add(new Write(Kind.DATA, race.mm(), race.va(), ONE_PAGE, ANY_VALUE));
         }
         if (!result.equals(Result.OK)) {
             return;
         }
-        // The step without its race. Stg, TagRange and TagHeap each tag granules within one page.
+        // Stg, TagRange and TagHeap each set tags within one page. The Bulk steps work on a range of pages.
         Op op = Raced.withoutRace(step);
         if (op instanceof Store store) {
             writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
@@ -87,10 +87,10 @@ public final class StoreHistory {
 
     /** Whether a process has stored a value at an address. */
     public boolean hasStored(Kind kind, MmId process, Va va, int value) {
-        return hasStored(kind, value, write -> write.covers(process, va));
+        return hasMatchingWrite(kind, value, write -> write.covers(process, va));
     }
 
-    private boolean hasStored(Kind kind, int value, Predicate<Write> isAtPlace) {
+    private boolean hasMatchingWrite(Kind kind, int value, Predicate<Write> isAtPlace) {
         return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && isAtPlace.test(write));
     }
 
@@ -99,7 +99,7 @@ public final class StoreHistory {
      * least one of its tags. Only stores of the given kinds count.
      */
     boolean hasStoredContent(Set<Kind> kinds, MmId process, Va va, Content expected) {
-        return hasStoredContent(kinds, expected, write -> write.covers(process, va));
+        return hasWrittenPartOf(kinds, expected, write -> write.covers(process, va));
     }
 
     /**
@@ -107,17 +107,17 @@ public final class StoreHistory {
      * at any address, so every store counts.
      */
     boolean hasStoredSharedContent(Set<Kind> kinds, Content expected) {
-        return hasStoredContent(kinds, expected, write -> true);
+        return hasWrittenPartOf(kinds, expected, write -> true);
     }
 
-    private boolean hasStoredContent(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
-        if (kinds.contains(Kind.DATA) && hasStored(Kind.DATA, expected.data(), isAtPlace)) {
+    private boolean hasWrittenPartOf(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
+        if (kinds.contains(Kind.DATA) && hasMatchingWrite(Kind.DATA, expected.data(), isAtPlace)) {
             return true;
         }
         return kinds.contains(Kind.TAGS)
                 && IntStream.range(0, expected.tags().granules())
                         .map(expected.tags()::get)
                         .distinct()
-                        .anyMatch(tag -> hasStored(Kind.TAGS, tag, isAtPlace));
+                        .anyMatch(tag -> hasMatchingWrite(Kind.TAGS, tag, isAtPlace));
     }
 }

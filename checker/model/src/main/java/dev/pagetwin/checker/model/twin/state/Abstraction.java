@@ -13,75 +13,57 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The abstraction function: reads the implementation's state through a {@link KernelView}, and builds the
  * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
  *
- * <p>The parts of this class are {@code MmAbstraction}, {@code PageAbstraction}, {@code SwapAbstraction} and {@code
- * CounterAbstraction}. Building a {@code Machine} is slow, so callers first try {@link #matchesExactly}, which builds
- * none.
+ * <p>This class only puts the parts together, and has a helper for each. Building a {@code Machine} is slow, so callers
+ * first try {@link #matchesExactly}, which builds none.
  *
  * <p>The methods take the specification's state as {@code spec}. They copy its <em>ghost state</em>, the record of what
  * user space has last stored, because the implementation has no such record.
  *
- * <p>Some differences between the two sides cannot be seen by any program, and are tolerated. This class hides them: it
- * reports zero, or the value from {@code spec}. The list of these <em>tolerances</em> follows. In it, <em>saved
- * tags</em> are the copy of a page's tags that is kept while the page is in swap.
+ * <p>Some differences between the two sides cannot be seen by any program. The helpers hide them, by reporting zero or
+ * the value from {@code spec}. These <em>tolerances</em> concern:
  *
  * <ul>
- *   <li>The tags of a page without PG_mte_tagged read as zero, because no PTE exposes them.
- *   <li>The data of a free frame or an unused swap slot reads as zero, because the next owner overwrites it.
- *   <li>While a slot's page is in the swap cache, the slot's data reads as zero, because the page holds the data. If
- *       that page is tagged, the slot also needs no saved tags.
- *   <li>A page that was read from swap may get its tags earlier or later than in the specification. It must have them
- *       when the fault sets its PTE.
- *   <li>The content of a slot with swap count 0 is taken from the specification. Such a slot may or may not have saved
- *       tags, and so may a slot in the swap slot cache. The tags must be gone once the slot is free.
- *   <li>With contpte, hardware records a write for a whole block of PTEs. So a PTE may be dirty because another PTE of
- *       the same folio and mm is dirty. {@link #withSpreadDirtyBits} copies that bit into the specification.
- *   <li>With contpte, hardware also records an access for the whole block. Where that could have happened, the
- *       specification leaves the access flag unknown, and the PTE may be young or old.
+ *   <li>the data of free frames, and the tags of pages without {@code PG_mte_tagged} ({@code PageAbstraction});
+ *   <li>the moment at which a page from swap gets its tags back ({@code TagRestoreTolerance});
+ *   <li>the content of swap slots that no swap-in would read ({@code SwapAbstraction});
+ *   <li>the young and dirty bits of neighbouring PTEs that share a TLB entry ({@code ContpteTolerance}).
  * </ul>
  */
 public final class Abstraction {
-    /** Stands for the process and the address in a query about a swap slot that concerns no particular PTE. */
-    private static final int UNSPECIFIED = -1;
-
     private final Bounds bounds;
     private final KernelView view;
-
-    /** A scratch buffer for the tags of one page, with one tag in each byte. */
-    private final byte[] tags;
 
     private final PageAbstraction frames;
     private final MmAbstraction addressSpaces;
     private final SwapAbstraction swap;
     private final CounterAbstraction counters;
-
-    /** The object that {@link #hiddenState} fills and returns each time. */
-    private @MonotonicNonNull HiddenState lastHiddenState;
+    private final HiddenStateReader hiddenStateReader;
 
     public Abstraction(KernelView view, Bounds bounds) {
         this.bounds = bounds;
         this.view = view;
-        this.tags = new byte[bounds.granules()];
+        // A scratch buffer for the tags of one page, which the helpers share.
+        byte[] tags = new byte[bounds.granules()];
         this.frames = new PageAbstraction(view, bounds, tags);
-        this.addressSpaces = new MmAbstraction(view, bounds);
+        this.addressSpaces = new MmAbstraction(view);
         this.swap = new SwapAbstraction(view, bounds, tags);
         this.counters = new CounterAbstraction(view, bounds);
+        this.hiddenStateReader = new HiddenStateReader(view, bounds, tags);
     }
 
     /** The implementation's state, with all tolerances applied and with the specification's ghost state. */
     public Machine machine(Machine spec) {
-        return machine(spec, id -> frames.pageWithTolerances(id, spec));
+        return buildMachine(spec, id -> frames.pageWithTolerances(id, spec));
     }
 
     /**
@@ -89,11 +71,11 @@ public final class Abstraction {
      * restored early or late do not apply.
      */
     public Machine machineWithActualTags(Machine spec) {
-        return machine(spec, id -> frames.actualPage(id.index()));
+        return buildMachine(spec, id -> frames.actualPage(id.index()));
     }
 
     /** Builds the implementation's state, and takes the content of each frame from {@code pages}. */
-    private Machine machine(Machine spec, Function<Pfn, Page> pages) {
+    private Machine buildMachine(Machine spec, Function<Pfn, Page> pages) {
         // The swap slots in which the implementation differs. All other slots are taken from the specification.
         Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
         // IdMap.of() calls its function for each id, and leaves out the ids for which the function returns null.
@@ -106,8 +88,8 @@ public final class Abstraction {
                         spec.file().ghost()),
                 /* folios= */ IdMap.of(ids.pfns(), id -> frames.folioAt(id.index())),
                 /* pages= */ IdMap.of(ids.pfns(), pages::apply),
-                swap.slots(spec, differing),
-                swap.tagStore(spec, differing),
+                SlotOverlay.slots(bounds, spec, differing),
+                SlotOverlay.tagStore(bounds, spec, differing),
                 /* devices= */ IdMap.of(ids.deviceIds(), id -> view.deviceState(id.index())));
     }
 
@@ -121,7 +103,7 @@ public final class Abstraction {
         return slot < 0 ? null : new FileEntry.Swapped(SlotId.of(slot));
     }
 
-    /** The implementation's reference counts, and the saved tags that have leaked. */
+    /** The implementation's reference counts, and the tags that it has saved at swap-out and then leaked. */
     public Accounting accounting(Machine spec) {
         return counters.accounting(spec);
     }
@@ -141,31 +123,16 @@ public final class Abstraction {
      * of every swap slot, even an unused one. Each call overwrites and returns the same object.
      */
     public HiddenState hiddenState() {
-        if (lastHiddenState == null) {
-            lastHiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
-        }
-        HiddenState hiddenState = lastHiddenState;
-        for (int pfn = 0; pfn < bounds.pages(); pfn++) {
-            for (int granule = 0; granule < tags.length; granule++) {
-                hiddenState.setTag(pfn, granule, view.tagMemory(pfn, granule));
-            }
-        }
-        for (int slot = 0; slot < bounds.slots(); slot++) {
-            Arrays.fill(tags, (byte) 0);
-            // view.expectedTags() copies the tags that a swap-in would restore into "tags".
-            boolean hasSavedTags = view.expectedTags(/* mm= */ UNSPECIFIED, /* va= */ UNSPECIFIED, slot, tags);
-            hiddenState.setSlot(slot, hasSavedTags, tags, view.slotData(slot));
-        }
-        return hiddenState;
+        return hiddenStateReader.read();
     }
 
     /**
-     * Returns the specification's state with the extra dirty bits of the implementation. With contpte, a write to one
-     * page can make other PTEs of the folio dirty. The specification must adopt these bits, since later steps read
-     * them.
+     * Returns the specification's state with the extra dirty bits of the implementation. Where PTEs share a TLB
+     * entry, a write to one page can make the others dirty too. The specification must adopt these bits, since later
+     * steps read them.
      */
     public Machine withSpreadDirtyBits(Machine spec) {
-        return addressSpaces.withSpreadDirtyBits(spec);
+        return ContpteTolerance.withSpreadDirtyBits(view, bounds, spec);
     }
 
     // ---- the fast comparison, which builds no Machine
@@ -184,20 +151,19 @@ public final class Abstraction {
         }
         return frames.agreesOnFrames(spec)
                 && agreesOnFile(spec)
-                && agreesOnSlots(spec)
+                && agreesOnSwap(spec)
                 && counters.agreesOnCounts(expectedCounts);
     }
 
     /**
-     * A cheaper comparison, of dynamic tag storage only. That storage consists of blocks of frames, each of which holds
-     * either the tags of other pages or ordinary data.
+     * A cheaper comparison, only of the memory that is reserved on demand to hold tags. That memory is divided into
+     * blocks. This method compares which pages have a reservation, and how many pages use each block.
      *
-     * <p>A block that wrongly holds both at once is listed in {@link #leakedTags}. This method checks that list too,
-     * because the error may have vanished by the next full comparison.
+     * <p>A block that wrongly holds tags and ordinary data at once is listed in {@link #leakedTags}. This method checks
+     * that list too, because the error may have vanished by the next full comparison.
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {
-            // reserved() says whether the page has tag storage.
             if (spec.page(id).reserved() != view.reserved(id.index())) {
                 return false;
             }
@@ -215,7 +181,7 @@ public final class Abstraction {
     }
 
     /** Compares the swap slots and the swap devices, and checks that no saved tags have leaked. */
-    private boolean agreesOnSlots(Machine spec) {
+    private boolean agreesOnSwap(Machine spec) {
         if (!swap.differingSlots(spec).isEmpty()) {
             return false;
         }

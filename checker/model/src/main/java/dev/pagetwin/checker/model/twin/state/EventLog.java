@@ -1,12 +1,6 @@
 package dev.pagetwin.checker.model.twin.state;
 
-import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.guard.StepListener;
-import dev.pagetwin.checker.model.twin.state.EventCodec.EventType;
 import dev.pagetwin.impl.Geometry;
-import dev.pagetwin.impl.HardwareListener;
-import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.state.MmId;
@@ -19,9 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Records the hardware events of one step, such as PTE writes, TLB flushes and tag writes. The implementation reports
- * them through {@link HardwareListener}. After the step, they are checked against the <em>monitors</em>, which are the
- * rules about such events.
+ * The hardware events of one step, such as PTE writes, TLB flushes and tag writes. The superclass records them, and
+ * this class reads them. After the step, they are checked against the <em>monitors</em>, the rules about such events.
  *
  * <p>For speed, an event is stored as a few numbers (see {@link EventCodec}). Only {@link #decode()} turns these into
  * {@link HardwareEvent} objects. Many steps log the same numbers. So an exhaustive search uses the numbers as a cache
@@ -30,56 +23,15 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * <p>In a race, a second simulated CPU accesses a page or reads a PTE in the middle of the step. The events of that
  * other CPU are kept in a list of their own.
  *
- * <p>Two kinds of block occur here. A <em>contpte block</em> is a group of PTEs that share a TLB entry. A <em>tag
- * storage block</em> is a group of frames that is either reserved for the tags of other pages, or released for data.
+ * <p>A <em>contpte block</em> is a group of neighbouring PTEs that can share one TLB entry.
  */
-public final class EventLog implements HardwareListener {
-    // A step may have a fixed number of events, plus some for each page frame and PTE of the machine.
-    private static final int BASE_EVENT_LIMIT = 1_000_000;
-    private static final int EVENTS_PER_PAGE_OR_PTE = 100;
-
-    private final Bounds bounds;
-
+public final class EventLog extends EventRecorder {
     /** Reads the implementation's current PTEs, for the state of contpte blocks after the step. */
     private final PteAbstraction ptes;
 
-    /**
-     * The dirty cache lines of the tag storage blocks. Writes to these blocks and cache cleaning are not logged as
-     * events, and only update this object.
-     */
-    private final DirtyLines dirtyLines;
-
-    /** The step's events in their order, in the format of {@link EventCodec}. */
-    private final LongArrayList log = new LongArrayList();
-
-    /**
-     * What the other CPU did during the step. A search repeats a step with the other CPU's access at many different
-     * moments. Keeping these events out of {@link #log} gives all those repeats the same cache key.
-     */
-    private final List<HardwareEvent> raceEvents = new ArrayList<>();
-
-    /** A step with more events than this is taken to be in an endless loop, and is aborted before it fills the heap. */
-    private final long maxEventsOfStep;
-
-    /** The number of events since {@link #clear} or {@link #load}. It must not exceed {@link #maxEventsOfStep}. */
-    private long eventsOfStep;
-
-    /** Is told when hardware updates a PTE for another CPU. */
-    public StepListener stepListener = StepListener.NONE;
-
     public EventLog(Bounds bounds, Geometry geometry, PteAbstraction ptes) {
-        this.bounds = bounds;
+        super(bounds, geometry);
         this.ptes = ptes;
-        this.dirtyLines = new DirtyLines(geometry);
-        long pagesAndPtes = bounds.pages() + (long) bounds.mms() * bounds.vas();
-        this.maxEventsOfStep = BASE_EVENT_LIMIT + EVENTS_PER_PAGE_OR_PTE * pagesAndPtes;
-    }
-
-    /** Forgets the events, before a new step. */
-    public void clear() {
-        log.clear();
-        raceEvents.clear();
-        eventsOfStep = 0;
     }
 
     /** The number of events so far, without those of another CPU. */
@@ -91,6 +43,7 @@ public final class EventLog implements HardwareListener {
         return log.isEmpty();
     }
 
+    /** What the other CPU did during the step. */
     public List<HardwareEvent> raceEvents() {
         return raceEvents;
     }
@@ -113,21 +66,29 @@ public final class EventLog implements HardwareListener {
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             HardwareEvent event = EventCodec.decode(log, at, bounds);
             events.add(event);
-            // An event for several pages is the write of a PMD, which belongs to no contpte block.
-            if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written && written.pages() == 1) {
-                boolean isFirstWriteToBlock =
-                        blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
-                if (isFirstWriteToBlock) {
-                    // Null if the process has exited.
-                    HardwareEvent blockState = ptes.blockAround(written);
-                    if (blockState != null) {
-                        blockStates.add(blockState);
-                    }
-                }
+            if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written) {
+                addStateOfNewBlock(written, blocksSeen, blockStates);
             }
         }
         events.addAll(blockStates);
         return events;
+    }
+
+    /** Adds the state of the contpte block around a written PTE, unless that block was seen before. */
+    private void addStateOfNewBlock(
+            HardwareEvent.PteWritten written, Set<Integer> blocksSeen, List<HardwareEvent> blockStates) {
+        boolean isPmdWrite = written.pages() != 1;
+        if (isPmdWrite) {
+            return;
+        }
+        boolean isNewBlock = blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
+        if (isNewBlock) {
+            // Null if the process has exited.
+            HardwareEvent blockState = ptes.blockAround(written);
+            if (blockState != null) {
+                blockStates.add(blockState);
+            }
+        }
     }
 
     /** The event in which hardware has set a PTE's young or dirty bit for the other CPU, or null if it has not. */
@@ -167,141 +128,5 @@ public final class EventLog implements HardwareListener {
                 ptes.appendBlock(mm, va, key);
             }
         }
-    }
-
-    // ---- recording. Each event has up to four arguments, and the unused arguments are 0.
-
-    private void add(EventType type, int argument) {
-        add(type, argument, 0, 0, 0);
-    }
-
-    /** Appends an event to the log, or aborts the step if it has had too many. */
-    private void add(EventType type, int first, int second, long third, long fourth) {
-        eventsOfStep++;
-        if (eventsOfStep > maxEventsOfStep) {
-            throw HangDetector.abortAsHang();
-        }
-        EventCodec.append(log, type, first, second, third, fourth);
-    }
-
-    @Override
-    public void allocated(int pfn) {
-        add(EventType.ALLOCATED, pfn);
-    }
-
-    @Override
-    public void tagsWritten(int pfn) {
-        add(EventType.TAGS_WRITTEN, pfn);
-    }
-
-    @Override
-    public void flagSet(int pfn) {
-        add(EventType.FLAG_SET, pfn);
-    }
-
-    @Override
-    public void tagsWrittenWithoutStorage(int pfn) {
-        add(EventType.TAGS_WRITTEN_WITHOUT_STORAGE, pfn);
-    }
-
-    @Override
-    public void tagsWrittenInStorage(int pfn) {
-        dirtyLines.tagsWritten(pfn);
-    }
-
-    @Override
-    public void dataWritten(int frame) {
-        dirtyLines.dataWritten(frame);
-    }
-
-    @Override
-    public void dataCleaned(int block) {
-        dirtyLines.cleanData(block);
-    }
-
-    @Override
-    public void tagsCleaned(int pfn) {
-        dirtyLines.cleanTags(pfn);
-    }
-
-    // In the next two events, "block" is the first frame of a tag storage block. Each event also records whether the
-    // cache still has dirty lines from the block's previous use.
-
-    @Override
-    public void blockReserved(int block) {
-        add(EventType.BLOCK_RESERVED, block, dirtyLines.hasDirtyData(block) ? 1 : 0, 0, 0);
-    }
-
-    @Override
-    public void blockReleased(int block) {
-        add(EventType.BLOCK_RELEASED, block, dirtyLines.firstWithDirtyTags(block), 0, 0);
-    }
-
-    @Override
-    public void mightSleep(boolean atomic) {
-        add(EventType.MIGHT_SLEEP, atomic ? 1 : 0);
-    }
-
-    @Override
-    public void pteWritten(int mm, int va, long was, long now) {
-        add(EventType.PTE_WRITTEN, mm, va, was, now);
-    }
-
-    @Override
-    public void pmdWritten(int mm, int va, long was, long now) {
-        add(EventType.PMD_WRITTEN, mm, va, was, now);
-    }
-
-    @Override
-    public void flushed(int mm, int first, int last, boolean devices) {
-        add(EventType.FLUSHED, mm, first, last, devices ? 1 : 0);
-    }
-
-    @Override
-    public void flushedLocally(int mm, int first, int last) {
-        add(EventType.FLUSHED_LOCALLY, mm, first, last, 0);
-    }
-
-    // The next three events come from the other CPU of a race.
-
-    @Override
-    public void marked(int mm, int va, boolean dirty, long now) {
-        // Hardware has made a PTE young, and perhaps dirty. "now" is the new PTE.
-        raceEvents.add(new HardwareEvent.Marked(Va.of(va), dirty, PteCodec.isCont(now)));
-        stepListener.hardwareMarks(MmId.of(mm), Va.of(va), dirty);
-    }
-
-    @Override
-    public void pteValueDuringLocklessRead(int va, long pte) {
-        // The other CPU is reading a contpte block without a lock. This is one of the values that the PTE had
-        // meanwhile.
-        if (PteCodec.isValid(pte)) {
-            raceEvents.add(new HardwareEvent.Held(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
-        }
-    }
-
-    @Override
-    public void readLockless(int va, long pte) {
-        // The other CPU's lockless read (ptep_get_lockless) has returned this PTE.
-        if (PteCodec.isValid(pte)) {
-            raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
-        }
-    }
-
-    public DirtyLines dirtyLines() {
-        return dirtyLines;
-    }
-
-    /** Saves the dirty cache lines in a snapshot of the implementation. No other state here outlasts a step. */
-    @Override
-    public void save(Snapshot.Writer out) {
-        dirtyLines.save(out);
-    }
-
-    @Override
-    public void load(Snapshot.Reader in) {
-        dirtyLines.load(in);
-        // A search goes back to a snapshot between the steps that it tries, so start counting anew.
-        eventsOfStep = 0;
     }
 }

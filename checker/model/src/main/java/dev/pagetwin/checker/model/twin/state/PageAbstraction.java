@@ -5,7 +5,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.refinement.Refinement;
-import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Page;
@@ -31,13 +30,13 @@ final class PageAbstraction {
     private final byte[] packedTags;
 
     /** Compares {@link #packedTags} with the specification's tags. */
-    private final TagComparer equalTags;
+    private final TagComparer tagComparer;
 
     PageAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
         this.view = view;
         this.tags = tagBuffer;
         this.packedTags = new byte[view.geometry().tagBytes()];
-        this.equalTags = new TagComparer(bounds.pages(), bounds.granules());
+        this.tagComparer = new TagComparer(bounds.pages(), bounds.granules());
     }
 
     /** The implementation uses a negative number for "no page". */
@@ -59,7 +58,7 @@ final class PageAbstraction {
     private Folio folio(int pfn) {
         int slot = view.folioSlot(pfn);
         Pfn migrationTarget = pfnOrNull(view.migrationTo(pfn));
-        // moved() says whether the target has already replaced this folio.
+        // During a migration, moved() says whether the target has already replaced this folio.
         Destination destination = migrationTarget == null
                 ? null
                 : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn));
@@ -74,7 +73,10 @@ final class PageAbstraction {
                 view.ksm(pfn));
     }
 
-    /** The content of a page as it really is, except that a free page's data and an untagged page's tags read as 0. */
+    /**
+     * The content of a page, as far as a program could see it. The data of a free frame reads as 0, because the next
+     * owner overwrites it. The tags of a page without {@code PG_mte_tagged} read as 0, because no PTE exposes them.
+     */
     Page actualPage(int pfn) {
         int data = view.free(pfn) ? 0 : view.data(pfn);
         TagState state = view.tagState(pfn);
@@ -94,56 +96,8 @@ final class PageAbstraction {
      * returned with the specification's tags.
      */
     Page pageWithTolerances(Pfn id, Machine spec) {
-        int pfn = id.index();
-        Page page = actualPage(pfn);
-        Page specified = spec.page(id);
-        boolean hasExtraTags = page.tagged() && !specified.tagged();
-        boolean hasTagsEarly = hasExtraTags && isAllocatedButUnmapped(id, spec) && mayHaveTagsEarly(id, page, spec);
-        // Missing tags are harmless while a swap fault has yet to set the PTE for the page. spec.installs() tests that.
-        boolean getsTagsLate = !page.tagged() && specified.tagged() && spec.installs(id);
-        return hasTagsEarly || getsTagsLate ? specified.withData(page.data()) : page;
-    }
-
-    private boolean isAllocatedButUnmapped(Pfn id, Machine spec) {
-        return view.mapcount(id.index()) == 0 && !spec.free(id);
-    }
-
-    /**
-     * Whether an unmapped page may have tags that the specification has not restored yet. There are two cases:
-     *
-     * <ul>
-     *   <li>The page is in the swap cache, and has the tags that were saved for its slot at swap-out.
-     *   <li>A swap fault holds the page, but the page has since left the swap cache. The fault will drop the page
-     *       without mapping it, so its tags do not matter.
-     * </ul>
-     */
-    private boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
-        SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
-        if (slot == null) {
-            // The second case. A fault that bypasses the swap cache does not count, because it will map its page.
-            return spec.mms()
-                    .any(mm -> mm.call() instanceof Call.SwappingIn swapIn
-                            && !swapIn.bypass()
-                            && Objects.equals(id, swapIn.page()));
-        }
-        return page.tags().equals(spec.tagStore().saved().get(slot));
-    }
-
-    /**
-     * Returns the page that holds this page's entry in the swap cache, if there is an entry. That is the page itself,
-     * except during a migration. The source of a migration holds the entry until the migration is committed
-     * ({@code folio_migrate_mapping}). From then on, the destination holds it.
-     */
-    private static Pfn swapCacheHolder(Pfn id, Machine spec) {
-        if (spec.folio(id).moved()) {
-            // The page is the source of a migration that is committed.
-            return spec.migrationTarget(id);
-        }
-        // If the page is the destination of a migration that is not committed yet, the source still has the entry.
-        Pfn head = spec.head(id);
-        Pfn source = spec.folios()
-                .first(folio -> folio.copyUncommitted() && folio.destination().equals(head));
-        return source == null ? id : source.plus(id.index() - head.index());
+        Page page = actualPage(id.index());
+        return TagRestoreTolerance.excuses(view, id, page, spec) ? spec.page(id).withData(page.data()) : page;
     }
 
     /** Whether all folios and pages equal those of the specification. Early or late tags count as a difference. */
@@ -176,7 +130,7 @@ final class PageAbstraction {
             return specified.tags().isZero();
         }
         view.packedTags(pfn, packedTags);
-        return equalTags.areEqual(pfn, specified.tags(), packedTags);
+        return tagComparer.areEqual(pfn, specified.tags(), packedTags);
     }
 
     /**

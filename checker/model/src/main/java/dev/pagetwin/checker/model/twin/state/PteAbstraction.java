@@ -93,9 +93,12 @@ public final class PteAbstraction {
 
     /** A number that identifies the contpte block of a PTE among the blocks of all processes. */
     static int blockNumber(Bounds bounds, MmId mm, Va va) {
-        // Round down to the start of the block, whose size is a power of two.
-        int firstVa = va.index() & ~(bounds.contPtes() - 1);
-        return mm.index() * bounds.vas() + firstVa;
+        return mm.index() * bounds.vas() + startOfBlock(bounds, va.index());
+    }
+
+    /** Rounds a virtual page down to the start of its contpte block, whose size is a power of two. */
+    private static int startOfBlock(Bounds bounds, int va) {
+        return va & ~(bounds.contPtes() - 1);
     }
 
     /** The current PTEs and folios of the contpte block that contains a written PTE; null if its process has exited. */
@@ -131,8 +134,7 @@ public final class PteAbstraction {
         if (!view.alive(mm)) {
             return;
         }
-        // Round down to the start of the block, whose size is a power of two.
-        int first = writtenVa & ~(bounds.contPtes() - 1);
+        int first = startOfBlock(bounds, writtenVa);
         int end = Math.min(first + bounds.contPtes(), bounds.vas());
         for (int va = first; va < end; va++) {
             long pte = view.rawPte(mm, va);

@@ -31,7 +31,7 @@ import java.util.Objects;
  * pass for all. {@code FastComparisonTest} checks that the two agree.
  */
 public final class ReferenceCounts {
-    private static final int NONE = -1;
+    private static final int NO_BLOCK = -1;
 
     private final List<Pfn> pages;
     private final List<SlotId> slots;
@@ -46,7 +46,7 @@ public final class ReferenceCounts {
     private final int[] mapcounts;
     private final int[] swapCounts;
 
-    /** For each page, the block that would store its tags; {@link #NONE} if there is no such block. */
+    /** For each page, the block that would store its tags; {@link #NO_BLOCK} if there is no such block. */
     private final int[] storageBlockOfFrame;
 
     /** The user count of each block, stored at its first frame. */
@@ -70,15 +70,14 @@ public final class ReferenceCounts {
         storageUsers = new int[pages.size()];
         // The layout of tag storage never changes, so the state at boot shows it.
         Machine m = Machine.boot(bounds);
-        boolean hasDynamicTagStorage = m.managed();
         for (Pfn page : pages) {
+            boolean hasStorageBlock = m.managed() && m.taggable(page);
             // block() is the block that stores the page's tags.
-            boolean hasStorageBlock = hasDynamicTagStorage && m.taggable(page);
-            storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NONE;
-            // blockAround() is the block that the frame itself is a part of.
-            blockStarts.set(page.index(), Objects.equals(page, m.blockAround(page)));
+            storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NO_BLOCK;
+            Pfn blockContainingFrame = m.blockAround(page);
+            blockStarts.set(page.index(), Objects.equals(page, blockContainingFrame));
         }
-        framesWithDynamicStorage = hasDynamicTagStorage ? pages : List.of();
+        framesWithDynamicStorage = m.managed() ? pages : List.of();
     }
 
     int refcount(int page) {
@@ -127,7 +126,7 @@ public final class ReferenceCounts {
             // countFolio() corrects this for the tail pages of large folios.
             heads[i] = i;
             // reserved() says whether the page currently uses its block.
-            if (storageBlockOfFrame[i] != NONE && m.page(Pfn.of(i)).reserved()) {
+            if (storageBlockOfFrame[i] != NO_BLOCK && m.page(Pfn.of(i)).reserved()) {
                 storageUsers[storageBlockOfFrame[i]]++;
             }
         }

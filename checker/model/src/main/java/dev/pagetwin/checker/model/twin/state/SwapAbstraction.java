@@ -6,27 +6,30 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
-import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
 /**
- * Translates the implementation's swap slots into the specification's types, so that the two sides can be compared.
- * This class is a part of the {@link Abstraction}, which translates the whole state.
+ * Finds the swap slots in which the implementation differs from the specification's state {@code spec}. Usually there
+ * are none. This class is a part of the {@link Abstraction}, which translates the implementation's whole state.
  *
- * <p>A slot has a state, such as free or in use, and a content. The content is its data, and the tags that were saved
- * at swap-out. It is represented as a {@link Page}. A {@code ReportedMachine.Slot} holds the state and the whole
- * content, while the specification keeps the data in a {@link Slot} and the saved tags in a {@link TagStore}.
+ * <p>A slot has a state, such as free or in use, and a content. The content is the {@link Page} that a swap-in would
+ * give: the data on disk, and the tags that were saved at swap-out.
  *
- * <p>Usually all slots equal those of the specification's state {@code spec}. So the caller first gets the exceptions
- * from {@link #differingSlots}. It passes them to {@link #slots} and {@link #tagStore}, which build a new object only
- * if there are any.
+ * <p>Content that no swap-in would read is not compared:
+ *
+ * <ul>
+ *   <li>A slot that is free, or in the swap slot cache, counts as empty. Another check finds leaked saved tags.
+ *   <li>A slot in use with swap count 0 counts as having the specification's content. It may or may not have saved
+ *       tags.
+ *   <li>While a slot's page is in the swap cache, that page holds the data, and the slot's data counts as 0. If the
+ *       page is tagged, the slot also needs no saved tags.
+ * </ul>
  */
 final class SwapAbstraction {
     private final KernelView view;
@@ -41,38 +44,11 @@ final class SwapAbstraction {
         this.tags = tagBuffer;
     }
 
-    /** The implementation's swap slots. If no slot differs, returns the specification's own object. */
-    IdMap<SlotId, Slot> slots(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
-        if (differing.isEmpty()) {
-            return spec.slots();
-        }
-        return IdMap.of(bounds.slotIds(), id -> {
-            ReportedMachine.Slot slot = differing.get(id);
-            return slot == null
-                    ? spec.slot(id)
-                    : new Slot(slot.state(), slot.content().data());
-        });
-    }
-
-    /** The implementation's saved tags. If no slot differs, returns the specification's own object. */
-    TagStore tagStore(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
-        if (differing.isEmpty()) {
-            return spec.tagStore();
-        }
-        return new TagStore(IdMap.of(bounds.slotIds(), id -> {
-            ReportedMachine.Slot slot = differing.get(id);
-            if (slot == null) {
-                return spec.tagStore().saved().get(id);
-            }
-            return slot.content().tagged() ? slot.content().tags() : null;
-        }));
-    }
-
     /**
      * The implementation's slots that differ from the specification's in state, data or saved tags.
      *
-     * <p>A <em>user</em> of a slot is a swap PTE or a shmem entry that refers to it. An implementation may key its
-     * saved tags by slot, by address or by file offset. So each user may get different tags, and is checked separately.
+     * <p>An implementation may key its saved tags by slot, by address or by file offset. So two swap entries for the
+     * same slot may give different tags, and each entry is checked separately. A slot keeps the first difference found.
      */
     Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
         Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
@@ -85,8 +61,11 @@ final class SwapAbstraction {
     /** Compares the content of the slots that swap PTEs refer to. */
     private void compareSlotsOfSwapPtes(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (int mm = 0; mm < bounds.mms(); mm++) {
-            for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
-                if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
+            if (!view.alive(mm)) {
+                continue;
+            }
+            for (int va = 0; va < bounds.vas(); va++) {
+                if (isSwapEntry(mm, va) && isInUse(view.pteSlot(mm, va))) {
                     int slot = view.pteSlot(mm, va);
                     // Reads into "tags" the saved tags that a swap-in at this address would restore.
                     boolean hasTags = view.expectedTags(mm, va, slot, tags);
@@ -94,6 +73,11 @@ final class SwapAbstraction {
                 }
             }
         }
+    }
+
+    /** Whether the PTE is a swap entry, both as hardware sees it and as the kernel reads it. */
+    private boolean isSwapEntry(int mm, int va) {
+        return PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va);
     }
 
     /** Compares the content of the slots that the shmem file refers to. */
@@ -113,10 +97,9 @@ final class SwapAbstraction {
             SlotState state = view.slotState(id.index());
             Slot specified = spec.slot(id);
             boolean inUse = state == SlotState.IN_USE;
-            boolean lacksSpecifiedContent =
+            boolean isWronglyEmpty =
                     !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id));
-            if (state != specified.state() || lacksSpecifiedContent) {
-                // If a user has found wrong content, the slot is already in the map, and that entry stays.
+            if (state != specified.state() || isWronglyEmpty) {
                 Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
@@ -128,10 +111,9 @@ final class SwapAbstraction {
     }
 
     /**
-     * Adds a slot to {@code differing} if a swap-in by one user would give other content than in the specification. If
-     * several users of the slot get wrong content, only the first mismatch is kept.
+     * Adds a slot to {@code differing} if the swap-in of one swap entry would give wrong content.
      *
-     * @param hasTags whether the user's saved tags were found, and read into {@link #tags}
+     * @param hasTags whether saved tags were found for that entry, and read into {@link #tags}
      */
     private void compareSavedContent(
             boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
@@ -142,26 +124,24 @@ final class SwapAbstraction {
         }
     }
 
-    /**
-     * The slot's content in the implementation.
-     *
-     * @param hasTags whether the user's saved tags were found, and read into {@link #tags}
-     * @param specified the slot's content in the specification
-     */
+    /** The slot's content in the implementation. {@code specified} is its content in the specification. */
     private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
         int cached = view.cachedAt(slot.index());
         boolean isInSwapCache = cached >= 0;
-        // Start with the implementation's data and the specification's tags. While a page in the swap cache holds the
-        // data, the slot's own data counts as 0.
-        Page content = specified.withData(isInSwapCache ? 0 : view.slotData(slot.index()));
+        int data = isInSwapCache ? 0 : view.slotData(slot.index());
+        Page withSpecifiedTags = specified.withData(data);
         if (isInSwapCache && view.tagState(cached) == TagState.TAGGED) {
             // The page in the swap cache holds the tags too, so the saved tags do not matter.
-            return content;
+            return withSpecifiedTags;
         }
-        if (hasTags && specified.tagged() && specified.tags().are(tags)) {
-            // The saved tags are right. Reuse the specification's object if the data is right too.
-            return content.equals(specified) ? specified : content;
+        if (!hasTags) {
+            return withSpecifiedTags.withoutTags(TagState.UNTAGGED);
         }
-        return hasTags ? content.withTags(Tags.of(tags)) : content.withoutTags(TagState.UNTAGGED);
+        boolean areSavedTagsRight = specified.tagged() && specified.tags().are(tags);
+        if (!areSavedTagsRight) {
+            return withSpecifiedTags.withTags(Tags.of(tags));
+        }
+        // Reuse the specification's object if the data is right too.
+        return withSpecifiedTags.equals(specified) ? specified : withSpecifiedTags;
     }
 }

@@ -46,7 +46,7 @@ public final class RemainingWork {
                 held += 1 + mm.vmas().size() + mm.pins().size();
             }
         }
-        return (held << (2 * FIELD_BITS)) + ((long) stepsUntilIdle(m) << FIELD_BITS) + workOfSlots(m);
+        return (held << (2 * FIELD_BITS)) + ((long) stepsUntilIdle(m) << FIELD_BITS) + stepsToFreeSlots(m);
     }
 
     /**
@@ -54,28 +54,28 @@ public final class RemainingWork {
      * The result is 0 if and only if the machine is idle.
      */
     public static int stepsUntilIdle(Machine m) {
-        int work = 0;
+        int steps = 0;
         for (int id = 0; id < m.bounds().mms(); id++) {
             Mm mm = m.mms().get(MmId.of(id));
-            work += mm == null ? 0 : workOfCall(mm, m.bounds().vas());
+            steps += mm == null ? 0 : stepsToFinishCall(mm, m.bounds().vas());
         }
         for (int pfn = 0; pfn < m.bounds().pages(); pfn++) {
             Folio folio = m.folios().get(Pfn.of(pfn));
             if (folio != null && Finishing.isBusy(folio)) {
                 // One step unlocks the folio. A migration must first restore its PTEs.
-                work++;
+                steps++;
                 if (folio.lock() == FolioLock.MIGRATION) {
                     int migrationEntries = m.entries(Pte.Migration.class, pte -> true);
-                    work += migrationEntries;
+                    steps += migrationEntries;
                 }
             }
         }
         if (m.swapoffRunning()) {
             // Swapoff replaces each swap entry and frees each slot, and then one more step ends it.
             int swapEntries = m.entries(Pte.Swap.class, pte -> true);
-            work += 1 + workOfSlots(m) + swapEntries;
+            steps += 1 + stepsToFreeSlots(m) + swapEntries;
         }
-        return work;
+        return steps;
     }
 
     /**
@@ -85,7 +85,7 @@ public final class RemainingWork {
      *
      * @param vas the number of virtual pages in an address space
      */
-    private static int workOfCall(Mm mm, int vas) {
+    private static int stepsToFinishCall(Mm mm, int vas) {
         Call call = mm.call();
         if (call instanceof Call.Zapping) {
             return 1 + mm.ptes().size();
@@ -93,8 +93,8 @@ public final class RemainingWork {
             return 1 + vas - fork.next().index();
         } else if (call instanceof Call.Protecting mprotect) {
             // A page can take two steps: one begins to clear its tags, and the next sets its PTE.
-            int workAtCurrentPage = mprotect.clearing() ? 1 : 2;
-            return 2 * (vas - mprotect.next().index()) + workAtCurrentPage;
+            int stepsAtCurrentPage = mprotect.clearing() ? 1 : 2;
+            return 2 * (vas - mprotect.next().index()) + stepsAtCurrentPage;
         } else if (call instanceof Call.Moving mremap) {
             Va next = mremap.next();
             // An mremap first unmaps its destination, and next is null during that phase. Then it moves the PTEs. The
@@ -114,7 +114,7 @@ public final class RemainingWork {
     }
 
     /** The steps that free all swap slots: two for a slot in use, and one for a slot in the swap slot cache. */
-    private static int workOfSlots(Machine m) {
+    private static int stepsToFreeSlots(Machine m) {
         int steps = 0;
         for (int slot = 0; slot < m.bounds().slots(); slot++) {
             SlotState state = m.slot(SlotId.of(slot)).state();

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.model.twin.harm;
+
+import dev.pagetwin.checker.model.twin.harm.StoreHistory.Kind;
+import dev.pagetwin.spec.Checks.Place;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Puts the violation of an invariant into words for the report.
+ *
+ * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. Each invariant has a
+ * template for its sentence, and {@link HarmTemplates} puts the ids in place of <code>{0}</code> and <code>{1}</code>.
+ */
+final class InvariantHarm {
+    /**
+     * A template that speaks of what a process has stored. It may be used only if the process has made such a store.
+     *
+     * @param kinds what the process must have stored: data, tags, or either
+     */
+    private record OwnStore(String template, Set<Kind> kinds) {}
+
+    /**
+     * More specific templates, by the name of the invariant. Such a template replaces the invariant's general template
+     * if the process has itself stored the lost content, and has not just inherited it from a fork, for example.
+     */
+    private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
+            "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
+            "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
+            "EmptyEntryReadsZero", new OwnStore("the page that {0} stored to at {1} is gone", StoreHistory.ANY_KIND),
+            "ZeroPageReadsZero",
+                    new OwnStore("{0} reads zeroes at {1} where it stored something", StoreHistory.ANY_KIND),
+            "OnlyLazyFreeIsDiscardable",
+                    new OwnStore(
+                            "the content that {0} stored at {1} is lost under memory pressure", StoreHistory.ANY_KIND));
+
+    /** The invariants that are violated by a wrong read, each with the kind of content that was read. */
+    private static final Map<String, Kind> WRONG_READS =
+            Map.of("ProgramReadsItsData", Kind.DATA, "ProgramReadsItsTags", Kind.TAGS);
+
+    private InvariantHarm() {}
+
+    /** The harm of a violated invariant. Uses a template from {@link #AFTER_OWN_STORE} if one applies. */
+    static Harm describe(Invariant invariant, Place place, Machine m, StoreHistory stores) {
+        String name = invariant.name();
+        // Leaked tags and wrong reads have their own types of Harm, and need no template.
+        if (name.equals(Harm.LeakedTags.PROPERTY)) {
+            return new Harm.LeakedTags(name, place.toString());
+        }
+        Kind wrongRead = WRONG_READS.get(name);
+        // The place of a wrong read is a process and an address.
+        if (wrongRead != null
+                && place.parts().get(0) instanceof MmId mm
+                && place.parts().get(1) instanceof Va va) {
+            return new Harm.WrongRead(name, wrongRead, mm, va);
+        }
+        OwnStore ownStore = AFTER_OWN_STORE.get(name);
+        if (ownStore != null && hasStoredAt(place, ownStore.kinds(), m, stores)) {
+            return HarmTemplates.fill(name, ownStore.template(), place);
+        }
+        return HarmTemplates.fill(name, invariant.harm(), place);
+    }
+
+    /** Whether a store of one of these kinds has written the content that the place should have. */
+    private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, StoreHistory stores) {
+        List<Object> parts = place.parts();
+        if (parts.size() != 2) {
+            return false;
+        }
+        if (parts.get(0) instanceof MmId mm && parts.get(1) instanceof Va va) {
+            boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
+            return isMapped && stores.hasStoredContent(kinds, mm, va, m.stored(mm, va));
+        }
+        // ghost() is the specification's record of what user space has last stored at each offset.
+        return parts.get(1) instanceof Offset offset
+                && m.file().ghost().has(offset)
+                && stores.hasStoredSharedContent(kinds, m.file().ghost().at(offset));
+    }
+}

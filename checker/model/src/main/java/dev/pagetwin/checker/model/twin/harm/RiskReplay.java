@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.model.twin.harm;
+
+import dev.pagetwin.checker.model.guard.CaughtExceptions;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Ops;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Replays a failed run, and finds harm that has not happened yet but could follow from its last step. An example is the
+ * loss of a page that is wrongly marked clean. This class itself detects only an endless retry. For all other risks it
+ * passes the states around the last step to {@link RiskFinder}.
+ */
+public final class RiskReplay {
+    /** The text of the result that asks for a retry. */
+    private static final String AGAIN = "failed EAGAIN";
+
+    private RiskReplay() {}
+
+    /**
+     * The risk that the last step leaves. Returns null if there is none, if the implementation crashes, or if the two
+     * sides do not first differ at the last step.
+     *
+     * @param bounds the size of the machine
+     * @param design the implementation's code for managing tags
+     * @param compare how strictly the failed run has compared the two sides
+     */
+    public static @Nullable Harm findRisk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        LiveRun run = ImpactRun.startReplay(bounds, design, compare, ops.size());
+        Twin twin = run.twin();
+        StoreHistory stores = new StoreHistory();
+        List<Machine> statesBeforeSteps = new ArrayList<>();
+        for (Op op : ops) {
+            statesBeforeSteps.add(twin.machine());
+            run.take(op);
+            stores.add(op, twin.result());
+        }
+        Divergence divergence = run.divergence();
+        if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
+            return null;
+        }
+        String specResult = twin.result().text();
+        String implResult = divergence.implResult(specResult);
+        Implementation impl = twin.implementation();
+        try {
+            Machine implState = impl.readState(twin.machine());
+            boolean retriesWrongly = implResult.equals(AGAIN) && !specResult.equals(AGAIN);
+            if (retriesWrongly && isBackInEarlierState(impl, statesBeforeSteps)) {
+                return Harms.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
+            }
+            // Two failures count as the same result, even with different errnos.
+            boolean bothFailed = ValueText.parseResult(implResult) instanceof Result.Failed
+                    && twin.result() instanceof Result.Failed;
+            boolean sameResult = implResult.equals(specResult) || bothFailed;
+            Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
+            return RiskFinder.findRisk(
+                    beforeLastStep, twin.machine(), implState, impl.readAccounting(implState), stores, sameResult);
+        } catch (Throwable e) {
+            // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
+            CaughtExceptions.findRealFailure(e);
+            return null;
+        }
+    }
+
+    private static boolean isBackInEarlierState(Implementation impl, List<Machine> earlierStates) {
+        // readState() copies from its argument what only the specification records, so that part always matches.
+        return earlierStates.stream().anyMatch(earlier -> impl.readState(earlier).equals(earlier));
+    }
+}

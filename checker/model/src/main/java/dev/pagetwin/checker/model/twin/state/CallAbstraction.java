@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.mm.Calls;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Translates the system call or page fault that a process is in the middle of into the specification's type {@link
+ * Call}. This class is a part of the {@link Abstraction}, which translates the implementation's whole state.
+ *
+ * <p>The implementation's {@link Calls} has the same fields for all kinds of call, and each kind uses a few of them.
+ * The specification has a record for each kind, whose javadoc explains the fields. This class only copies the values.
+ */
+final class CallAbstraction {
+    private CallAbstraction() {}
+
+    /** The call of the process with this number, or null if it is in no call. */
+    static @Nullable Call callInProgress(KernelView view, int mm) {
+        Calls calls = view.calls();
+        Va va = Va.of(calls.va(mm));
+        return switch (calls.kind(mm)) {
+            case NONE -> null;
+            case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
+            case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
+            case PROTECTING ->
+                new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm), calls.sawUntagged(mm));
+            case MOVING ->
+                new Call.Moving(
+                        va,
+                        calls.len(mm),
+                        Va.of(calls.to(mm)),
+                        calls.size(mm),
+                        // A negative number stands for "no next address".
+                        calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
+                        calls.rollingBack(mm));
+            // A copy-on-write fault.
+            case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
+            case COLLAPSING ->
+                new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
+            // A fault that reserves memory for a page's tags.
+            case RESERVING ->
+                new Call.Reserving(
+                        va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
+            // A ptrace call that writes a tag.
+            case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
+            case SWAPPING_IN ->
+                new Call.SwappingIn(
+                        va, SlotId.of(calls.slot(mm)), PageAbstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
+            // A swap fault that has only the PTE left to set.
+            case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
+        };
+    }
+}

@@ -1,0 +1,211 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.StepListener;
+import dev.pagetwin.checker.model.twin.state.EventCodec.EventType;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * Records the hardware events that the implementation reports during one step, such as PTE writes and TLB flushes. The
+ * subclass {@link EventLog} reads them afterwards. A report goes to one of three places:
+ *
+ * <ul>
+ *   <li>Most are appended to {@code log}, as a type and up to four numbers. {@link EventCodec} lists these.
+ *   <li>Writes to the memory that holds tags, and cache cleaning, only update {@code dirtyLines}.
+ *   <li>In a race, a second simulated CPU accesses a page or reads a PTE in the middle of the step. Its events go to
+ *       {@code raceEvents}.
+ * </ul>
+ *
+ * <p>The memory that holds tags is divided into <em>blocks</em> of frames. A block is either reserved for the tags of
+ * other pages, or released for ordinary data. A parameter {@code block} is the block's first frame.
+ */
+public abstract class EventRecorder implements HardwareListener {
+    // A step may have a fixed number of events, plus some for each page frame and PTE of the machine.
+    private static final int BASE_EVENT_LIMIT = 1_000_000;
+    private static final int EVENTS_PER_PAGE_OR_PTE = 100;
+
+    final Bounds bounds;
+
+    /** The step's events in their order, in the format of {@link EventCodec}. */
+    final LongArrayList log = new LongArrayList();
+
+    /**
+     * What the other CPU did during the step. A search repeats a step with the other CPU's access at many different
+     * moments. Keeping these events out of {@code log} gives all those repeats the same cache key.
+     */
+    final List<HardwareEvent> raceEvents = new ArrayList<>();
+
+    /** Which cache lines of the blocks are dirty. */
+    private final DirtyLines dirtyLines;
+
+    /** A step with more events than this is taken to be in an endless loop, and is aborted before it fills the heap. */
+    private final long maxEventsOfStep;
+
+    /** The number of events since {@link #clear} or {@link #load}. It must not exceed {@link #maxEventsOfStep}. */
+    private long eventsOfStep;
+
+    /** Is told when hardware updates a PTE for another CPU. */
+    public StepListener stepListener = StepListener.NONE;
+
+    EventRecorder(Bounds bounds, Geometry geometry) {
+        this.bounds = bounds;
+        this.dirtyLines = new DirtyLines(geometry);
+        long pagesAndPtes = bounds.pages() + (long) bounds.mms() * bounds.vas();
+        this.maxEventsOfStep = BASE_EVENT_LIMIT + EVENTS_PER_PAGE_OR_PTE * pagesAndPtes;
+    }
+
+    /** Forgets the events, before a new step. */
+    public void clear() {
+        log.clear();
+        raceEvents.clear();
+        eventsOfStep = 0;
+    }
+
+    private void add(EventType type, int argument) {
+        add(type, argument, 0, 0, 0);
+    }
+
+    /** Appends an event to the log, or aborts the step if it has had too many. */
+    private void add(EventType type, int first, int second, long third, long fourth) {
+        eventsOfStep++;
+        if (eventsOfStep > maxEventsOfStep) {
+            throw HangDetector.abortAsHang();
+        }
+        EventCodec.append(log, type, first, second, third, fourth);
+    }
+
+    // ---- events for the log. Unused arguments are 0.
+
+    @Override
+    public void allocated(int pfn) {
+        add(EventType.ALLOCATED, pfn);
+    }
+
+    @Override
+    public void tagsWritten(int pfn) {
+        add(EventType.TAGS_WRITTEN, pfn);
+    }
+
+    @Override
+    public void flagSet(int pfn) {
+        add(EventType.FLAG_SET, pfn);
+    }
+
+    @Override
+    public void tagsWrittenWithoutStorage(int pfn) {
+        add(EventType.TAGS_WRITTEN_WITHOUT_STORAGE, pfn);
+    }
+
+    // The next two events also record whether the cache still has dirty lines from the block's previous use.
+
+    @Override
+    public void blockReserved(int block) {
+        add(EventType.BLOCK_RESERVED, block, dirtyLines.hasDirtyData(block) ? 1 : 0, 0, 0);
+    }
+
+    @Override
+    public void blockReleased(int block) {
+        add(EventType.BLOCK_RELEASED, block, dirtyLines.firstWithDirtyTags(block), 0, 0);
+    }
+
+    @Override
+    public void mightSleep(boolean atomic) {
+        add(EventType.MIGHT_SLEEP, atomic ? 1 : 0);
+    }
+
+    @Override
+    public void pteWritten(int mm, int va, long was, long now) {
+        add(EventType.PTE_WRITTEN, mm, va, was, now);
+    }
+
+    @Override
+    public void pmdWritten(int mm, int va, long was, long now) {
+        add(EventType.PMD_WRITTEN, mm, va, was, now);
+    }
+
+    @Override
+    public void flushed(int mm, int first, int last, boolean devices) {
+        add(EventType.FLUSHED, mm, first, last, devices ? 1 : 0);
+    }
+
+    @Override
+    public void flushedLocally(int mm, int first, int last) {
+        add(EventType.FLUSHED_LOCALLY, mm, first, last, 0);
+    }
+
+    // ---- writes and cleaning, which only change the dirty cache lines
+
+    @Override
+    public void tagsWrittenInStorage(int pfn) {
+        dirtyLines.tagsWritten(pfn);
+    }
+
+    @Override
+    public void dataWritten(int frame) {
+        dirtyLines.dataWritten(frame);
+    }
+
+    @Override
+    public void dataCleaned(int block) {
+        dirtyLines.cleanData(block);
+    }
+
+    @Override
+    public void tagsCleaned(int pfn) {
+        dirtyLines.cleanTags(pfn);
+    }
+
+    public DirtyLines dirtyLines() {
+        return dirtyLines;
+    }
+
+    // ---- events of the other CPU in a race
+
+    @Override
+    public void marked(int mm, int va, boolean dirty, long newPte) {
+        // Hardware has made a PTE young, and perhaps dirty.
+        raceEvents.add(new HardwareEvent.Marked(Va.of(va), dirty, PteCodec.isCont(newPte)));
+        stepListener.hardwareMarks(MmId.of(mm), Va.of(va), dirty);
+    }
+
+    @Override
+    public void pteValueDuringLocklessRead(int va, long pte) {
+        // The other CPU is reading PTEs without a lock. This is one of the values that the PTE had meanwhile.
+        if (PteCodec.isValid(pte)) {
+            raceEvents.add(new HardwareEvent.Held(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
+        }
+    }
+
+    @Override
+    public void readLockless(int va, long pte) {
+        // The other CPU's lockless read (ptep_get_lockless) has returned this PTE.
+        if (PteCodec.isValid(pte)) {
+            raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
+        }
+    }
+
+    // ---- snapshots
+
+    /** Saves the dirty cache lines in a snapshot of the implementation. No other state here outlasts a step. */
+    @Override
+    public void save(Snapshot.Writer out) {
+        dirtyLines.save(out);
+    }
+
+    @Override
+    public void load(Snapshot.Reader in) {
+        dirtyLines.load(in);
+        // A search goes back to a snapshot between the steps that it tries, so start counting anew.
+        eventsOfStep = 0;
+    }
+}

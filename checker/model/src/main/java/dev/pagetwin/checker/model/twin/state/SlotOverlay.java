@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.TagStore;
+import java.util.Map;
+
+/**
+ * Builds the implementation's swap slots in the specification's types, for the {@link Abstraction}. Starts from the
+ * specification's state {@code spec}, and replaces the slots that {@link SwapAbstraction} has found to be {@code
+ * differing}.
+ *
+ * <p>A {@code ReportedMachine.Slot} holds both the data of a slot and the tags that were saved at swap-out. The
+ * specification keeps them apart: the data in a {@link Slot}, and the tags in the {@link TagStore}.
+ */
+final class SlotOverlay {
+    private SlotOverlay() {}
+
+    /** The implementation's swap slots. If no slot differs, returns the specification's own object. */
+    static IdMap<SlotId, Slot> slots(Bounds bounds, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.slots();
+        }
+        return IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            return slot == null
+                    ? spec.slot(id)
+                    : new Slot(slot.state(), slot.content().data());
+        });
+    }
+
+    /** The implementation's saved tags. If no slot differs, returns the specification's own object. */
+    static TagStore tagStore(Bounds bounds, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.tagStore();
+        }
+        return new TagStore(IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            if (slot == null) {
+                return spec.tagStore().saved().get(id);
+            }
+            return slot.content().tagged() ? slot.content().tags() : null;
+        }));
+    }
+}
