@@ -32,10 +32,10 @@ public final class CexFacts {
      * source line is in the report's first sentence.
      */
     public static List<Difference> differencesToList(Divergence divergence) {
-        // If the step has thrown, the exception is the first difference. The throw site is null if it is not known.
-        boolean startsWithException = CrashPlace.describeThrowSite(divergence) != null;
+        // If the step has thrown, the exception is the first difference.
+        boolean hasKnownThrowSite = CrashPlace.describeThrowSite(divergence) != null;
         return divergence.differences().stream()
-                .skip(startsWithException ? 1 : 0)
+                .skip(hasKnownThrowSite ? 1 : 0)
                 .filter(difference -> !difference.isResult())
                 .toList();
     }

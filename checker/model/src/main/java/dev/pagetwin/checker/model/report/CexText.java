@@ -51,8 +51,7 @@ public final class CexText {
         // An untitled file has a generated title and description, which only repeat its steps.
         if (!cex.isUntitled()) {
             text.addHeading(cex.title());
-            // Wrap.words(prefix, text) breaks the text into lines, and starts the first line with the prefix.
-            cex.description().forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
+            cex.description().forEach(text::addIndented);
         }
         text.lines.add("");
         text.addStepsAndFailure(recording);
@@ -65,7 +64,7 @@ public final class CexText {
         text.lines.addAll(ObjectTimelines.lines(recording));
         CexFacts.explanationsOfBrokenRules(cex).forEach((rule, explanation) -> {
             text.addHeading("The rule " + rule);
-            explanation.forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
+            explanation.forEach(text::addIndented);
         });
         text.lines.add("");
         CexFacts.footerFields(cex).forEach(text::addField);
@@ -148,6 +147,10 @@ public final class CexText {
                     replayed == null ? "the implementation matches the specification" : "it " + replayed.summary();
             addInErrorColour("On replay, " + outcome + ".");
         }
+    }
+
+    private void addIndented(String text) {
+        lines.addAll(Wrap.words("  ", text));
     }
 
     private void addInErrorColour(String text) {

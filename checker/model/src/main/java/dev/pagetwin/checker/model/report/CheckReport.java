@@ -28,13 +28,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The outcome of {@code pagetwin check}. That command replays the counterexamples that are shipped with the checker,
  * and then runs random tests. This record derives the verdict. {@link CheckText} and {@link CheckJson} format it.
  *
- * <p>A check tests either the reference implementation, or a <em>design</em>: another implementation, which the user
- * has chosen. A chosen design must pass the steps of every counterexample. A check of the reference uses the
- * counterexamples to test the checker instead. It plants the bug of each counterexample, and expects a failure.
+ * <p>The check tests either the reference implementation, or another that the user has chosen (a <em>design</em>).
+ * With a chosen design, each replay must pass. With the reference, each replay plants its bug first, and must fail.
  *
- * <p>A check without a failure passes only if it has no <em>gaps</em>: things that it should have covered and did not.
- * One example is a <em>property</em> (an invariant, or a rule about PTE writes and TLB flushes) whose precondition
- * never held, so that it was never tested.
+ * <p>A check without a failure passes only if it has no <em>gaps</em>: things that it should have covered and did not,
+ * such as an operation that never ran.
  *
  * @param design the name of the implementation that was checked
  * @param budgetText how long the check was allowed to run, in words
@@ -46,7 +44,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param presets the numbers of steps and runs in each preset (a machine size with a set of enabled operations)
  * @param failure the failure that has ended the random tests, or null
  * @param nanos the elapsed time
- * @param untested further gaps in coverage, such as changed lines of a patch that never ran
+ * @param untested further gaps, such as changed lines of a patch that never ran
  */
 public record CheckReport(
         String design,
@@ -70,29 +68,46 @@ public record CheckReport(
     /** A failure of the random tests. {@code file} holds the counterexample, which has been shrunk. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
+    // ---- the verdict
+
     /** The verdict, without regard to any baseline (the user's list of known failures). */
     public Verdict verdict() {
-        return ModelVerdicts.judge(overallEvidence()).verdict();
+        return ModelVerdicts.judge(decidingEvidence()).verdict();
     }
 
-    /**
-     * The evidence that decides the verdict. This is a failure, if there is any. Otherwise it is the first search of a
-     * core that has not passed. If there is none either, it is the list of gaps, and an empty list means a pass.
-     */
-    private ModelEvidence overallEvidence() {
-        if (hasFailed()) {
-            return new Diverged(design, describeFailure());
+    /** The reason for the verdict. */
+    public String conclusion() {
+        if (verdict() != Verdict.PASS) {
+            return decidingEvidence().message();
         }
-        // This is null if the searches of all cores have passed.
-        CoreSearch unpassed = core.firstNotPassed();
-        return unpassed == null ? coverageGaps() : unpassed;
+        return Phrases.count(coverage.steps(), "random step") + " agree " + ScopeSummary.SAMPLE_CAVEAT;
     }
 
-    private boolean hasFailed() {
-        return failure != null || hasFailedReplays();
+    /** The last line of the report: the verdict and its reason. */
+    public VerdictLine verdictLine() {
+        return new VerdictLine(verdict(), conclusion());
     }
 
-    private boolean hasFailedReplays() {
+    /** The {@link #verdictLine} as text. */
+    public String verdictSentence() {
+        return verdictLine().text();
+    }
+
+    /** The worst that the check has found. If that is an empty list of gaps, the check has passed. */
+    private ModelEvidence decidingEvidence() {
+        if (failure != null || hasUnexpectedReplays()) {
+            return new Diverged(design, describeFailures());
+        }
+        CoreSearch coreNotPassed = core.firstNotPassed();
+        if (coreNotPassed != null) {
+            return coreNotPassed;
+        }
+        return gaps();
+    }
+
+    // ---- failures
+
+    private boolean hasUnexpectedReplays() {
         return !replayed.unexpectedResults().isEmpty();
     }
 
@@ -101,37 +116,108 @@ public record CheckReport(
         return replayed.ranOnChosenDesign();
     }
 
+    private String describeFailures() {
+        List<String> reasons = new ArrayList<>();
+        if (failure != null) {
+            reasons.add(describeRandomFailure(failure));
+        }
+        if (hasUnexpectedReplays()) {
+            reasons.add(describeUnexpectedReplays());
+        }
+        if (interrupted) {
+            reasons.add("interrupted");
+        }
+        return String.join("; ", reasons);
+    }
+
+    private String describeRandomFailure(Failure found) {
+        Counterexample cex = found.counterexample();
+        String failedDesign = checksChosenDesign() ? design : cex.design();
+        String steps = Phrases.count(cex.steps().size(), "step");
+        return failedDesign + " in " + found.preset() + " " + cex.divergence().brief() + " in " + steps + "; see "
+                + found.file();
+    }
+
+    private String describeUnexpectedReplays() {
+        int count = replayed.unexpectedResults().size();
+        if (checksChosenDesign()) {
+            return design + " fails " + Phrases.count(count, "replayed counterexample");
+        }
+        return Phrases.count(count, "counterexample") + (count == 1 ? " does not reproduce" : " do not reproduce");
+    }
+
+    // ---- gaps
+
+    /** The gaps, each as a reason why the check cannot pass. There may be none. */
+    private Gaps gaps() {
+        if (interrupted) {
+            return new Gaps(
+                    "coverage",
+                    "interrupted after " + Phrases.count(replayed.filesReplayed(), "counterexample") + " and "
+                            + Phrases.count(coverage.steps(), "random step") + ", no divergence so far");
+        }
+        List<String> reasons = new ArrayList<>(untested);
+        List<String> missed = neverReached();
+        if (!missed.isEmpty()) {
+            reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, missed));
+        }
+        if (!replayed.bugsNotReproduced().isEmpty()) {
+            reasons.add("bugs without a counterexample: "
+                    + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.bugsNotReproduced()));
+        }
+        return new Gaps("coverage", reasons);
+    }
+
+    /**
+     * Lists the operations and properties that the check had to reach and did not. A design may also mark conditions
+     * with {@code @Sometimes}, to demand that they hold in at least one state. Those that never held are listed too.
+     */
+    public List<String> neverReached() {
+        List<String> missed = new ArrayList<>(unreached().requiredButMissing());
+        coverage.conditionsNeverMet().forEach(name -> missed.add("@Sometimes " + name));
+        return missed;
+    }
+
+    /** All that the random runs have not reached, whether it was required or not. */
+    UnreachedCoverage unreached() {
+        return new UnreachedCoverage(presets, coverage, checksChosenDesign());
+    }
+
+    // ---- properties: the invariants, and the rules about PTE writes and TLB flushes
+
+    static Stream<String> propertyNames() {
+        return Stream.concat(
+                Invariants.ALL.stream().map(Invariant::name),
+                Monitors.ALL.stream().map(Monitor::name));
+    }
+
+    /** How often the precondition of a property was met. Only then was the property tested. */
+    long timesPreconditionMet(String property) {
+        return coverage.preconditions().getOrDefault(property, 0L);
+    }
+
+    /** The properties whose precondition was never met, in the order of {@link #propertyNames}. */
+    public List<String> propertiesNeverMet() {
+        return unreached().propertiesNeverMet();
+    }
+
+    // ---- counts and lists for the printed report
+
     /** The number of presets that had at least one run, without the machines of the stress runs. */
     long presetsRun() {
         return presets.stream().filter(row -> row.runs() > 0 && !row.isStress()).count();
     }
 
-    /** The last line of the report: the verdict and its reason. */
-    public String verdictSentence() {
-        return verdictLine().text();
-    }
-
-    /** The two parts of the {@link #verdictSentence}. */
-    public VerdictLine verdictLine() {
-        return new VerdictLine(verdict(), conclusion());
-    }
-
-    /** The reason for the verdict. */
-    public String conclusion() {
-        return verdict() == Verdict.PASS ? passMessage() : overallEvidence().message();
-    }
-
-    private String passMessage() {
-        // The caveat says that the steps are only a sample, and that another seed may find more.
-        return Phrases.count(coverage.steps(), "random step") + " agree " + ScopeSummary.SAMPLE_CAVEAT;
-    }
-
-    /** The number of stress runs. */
     long stressRunCount() {
         return presets.stream()
                 .filter(PresetRow::isStress)
                 .mapToLong(PresetRow::runs)
                 .sum();
+    }
+
+    /** How often an operation has succeeded, has returned an error, and was not allowed by the specification. */
+    Coverage.Counts operationCounts(String operation) {
+        return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }
 
     /**
@@ -163,90 +249,6 @@ public record CheckReport(
         return parts;
     }
 
-    private String describeFailure() {
-        List<String> reasons = new ArrayList<>();
-        if (failure != null) {
-            Counterexample cex = failure.counterexample();
-            String where = (checksChosenDesign() ? design : cex.design()) + " in " + failure.preset();
-            reasons.add(where + " " + cex.divergence().brief() + " in "
-                    + Phrases.count(cex.steps().size(), "step") + "; see " + failure.file());
-        }
-        if (hasFailedReplays()) {
-            reasons.add(describeFailedReplays());
-        }
-
-        if (interrupted) {
-            reasons.add("interrupted");
-        }
-        return String.join("; ", reasons);
-    }
-
-    private String describeFailedReplays() {
-        int count = replayed.unexpectedResults().size();
-        if (checksChosenDesign()) {
-            return design + " fails " + Phrases.count(count, "replayed counterexample");
-        }
-        return Phrases.count(count, "counterexample") + (count == 1 ? " does not reproduce" : " do not reproduce");
-    }
-
-    /** The gaps in coverage, each as a reason why the check cannot pass. There may be none. */
-    private Gaps coverageGaps() {
-        if (interrupted) {
-            return new Gaps(
-                    "coverage",
-                    "interrupted after " + Phrases.count(replayed.filesReplayed(), "counterexample") + " and "
-                            + Phrases.count(coverage.steps(), "random step") + ", no divergence so far");
-        }
-        List<String> reasons = new ArrayList<>(untested);
-        List<String> never = neverReached();
-        if (!never.isEmpty()) {
-            reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, never));
-        }
-        if (!replayed.bugsNotReproduced().isEmpty()) {
-            reasons.add("bugs without a counterexample: "
-                    + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.bugsNotReproduced()));
-        }
-        return new Gaps("coverage", reasons);
-    }
-
-    /** The operations and properties that the random search has not reached. */
-    UnreachedCoverage unreached() {
-        return new UnreachedCoverage(presets, coverage, checksChosenDesign());
-    }
-
-    /**
-     * Lists the operations and properties that the check had to reach and did not. A design may also mark conditions
-     * with {@code @Sometimes}, to demand that they hold in at least one state. Those that never held are listed too.
-     */
-    public List<String> neverReached() {
-        List<String> never = new ArrayList<>(unreached().requiredButMissing());
-        coverage.conditionsNeverMet().forEach(name -> never.add("@Sometimes " + name));
-        return never;
-    }
-
-    /** The properties whose precondition was never met, in the order of {@link #propertyNames}. */
-    public List<String> propertiesNeverMet() {
-        return unreached().propertiesNeverMet();
-    }
-
-    /** The names of all properties: the invariants, and then the rules about PTE writes and TLB flushes. */
-    static Stream<String> propertyNames() {
-        return Stream.concat(
-                Invariants.ALL.stream().map(Invariant::name),
-                Monitors.ALL.stream().map(Monitor::name));
-    }
-
-    /** How often an operation has succeeded, has returned an error, and was not allowed by the specification. */
-    Coverage.Counts operationCounts(String operation) {
-        return coverage.operations().getOrDefault(operation, new Coverage.Counts());
-    }
-
-    /** How often the precondition of a property was met. */
-    long timesPreconditionMet(String property) {
-        Map<String, Long> preconditions = coverage.preconditions();
-        return preconditions.getOrDefault(property, 0L);
-    }
-
     /**
      * The check as a list of test results. There is one for each preset that did not fail, and one for each search of a
      * core. Unless a random run has failed, a last result says whether there are gaps.
@@ -261,7 +263,7 @@ public record CheckReport(
 
         core.searches().forEach(search -> tests.add(ModelVerdicts.judge(search)));
         if (failure == null) {
-            tests.add(ModelVerdicts.judge(coverageGaps()));
+            tests.add(ModelVerdicts.judge(gaps()));
         }
         return tests;
     }

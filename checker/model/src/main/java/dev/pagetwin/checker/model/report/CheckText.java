@@ -39,8 +39,9 @@ public final class CheckText {
         // If the user has not chosen an implementation to test, the check also tests itself on planted bugs.
         if (!replayed.ranOnChosenDesign()) {
             int bugs = replayed.isReproducedByBugId().size();
-            String caught = replayed.reproducedBugCount() == bugs ? "all " : replayed.reproducedBugCount() + " of ";
-            scope.add(Heading.SELF_TEST, "caught " + caught + Phrases.count(bugs, "seeded (deliberately planted) bug"));
+            long caught = replayed.reproducedBugCount();
+            String share = caught == bugs ? "all " : caught + " of ";
+            scope.add(Heading.SELF_TEST, "caught " + share + Phrases.count(bugs, "seeded (deliberately planted) bug"));
         }
         scope.add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX);
         List<String> neverRan = report.unreached().operationsPerhapsRuledOut();

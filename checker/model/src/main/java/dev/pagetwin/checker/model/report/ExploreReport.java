@@ -22,18 +22,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcome of {@code pagetwin explore}, which visits every reachable state of some presets. A preset is a machine
- * size with a set of enabled operations.
+ * The outcome of {@code pagetwin explore}, which searches every reachable state of some presets. A preset is a machine
+ * size with a set of enabled operations. This record derives the verdict. {@link ExploreText}, {@link ExploreJson} and
+ * {@link ExploreTable} format the report.
  *
- * <p>This record derives the verdict. A search without a failure passes only if it has no <em>gaps</em> in its
- * coverage, and is otherwise inconclusive. A search has a gap if it stopped at a limit, or missed something that its
- * preset is meant to test; see {@link #gaps}. {@link ExploreText}, {@link ExploreJson} and {@link ExploreTable} format
- * the report.
- *
- * <p>A <em>row</em> is the result of one preset. A row is <em>exhausted</em> if its search has visited every state.
- *
- * <p>The <em>design</em> (the implementation under test) may mark conditions with {@code @Sometimes}, to demand that
- * each holds in at least one state. A condition that never holds is a gap too.
+ * <p>The verdict is a pass if no search has failed, and there are no <em>gaps</em>. A gap is something that should have
+ * been covered and was not, for example because a search stopped at a limit. With gaps, the verdict is inconclusive.
  *
  * @param subject what was explored, in words
  * @param requiresEveryOperation whether an enabled operation that never runs counts as a gap
@@ -52,7 +46,7 @@ public record ExploreReport(
         @Nullable String cexFileName,
         List<String> presetsNotSearched,
         List<String> untested) {
-    /** The name of the test result that lists the design's {@code @Sometimes} conditions which no state meets. */
+    /** The name of the test result that lists the {@link #unreachableConditions}. */
     public static final String SOMETIMES_RESULT_NAME = "sometimes";
 
     /** The last line of the report gives at most this many reasons for an inconclusive verdict. */
@@ -62,157 +56,159 @@ public record ExploreReport(
 
     /** The verdict, without regard to any baseline (the user's list of known failures). */
     public Verdict verdict() {
-        return RunResult.verdictOf(tests(rows));
+        return RunResult.verdictOf(testResultsWith(rows));
     }
+
+    /** The reason for the verdict. */
+    public String conclusion() {
+        if (verdict() == Verdict.PASS) {
+            long states = rows.stream().mapToLong(ExploreReport::statesVisited).sum();
+            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
+                    + ", no divergence, deadlock or leak";
+        }
+        return hasFailed() ? describeFailure() : describeFirstGaps();
+    }
+
+    /** The last line of the report: the verdict and its reason. */
+    public VerdictLine verdictLine() {
+        return new VerdictLine(verdict(), conclusion());
+    }
+
+    /** The {@link #verdictLine} as text. */
+    public String verdictSentence() {
+        return verdictLine().text();
+    }
+
+    /**
+     * The report as a list of test results. If there is a counterexample, its search is left out, because the caller
+     * reports that failure itself.
+     */
+    public List<TestResult> tests() {
+        if (counterexample == null) {
+            return testResultsWith(rows);
+        }
+        return testResultsWith(rows.stream().filter(search -> !isFailure(search)).toList());
+    }
+
+    /** One result for each of the given searches, and one for each gap that concerns no single preset. */
+    private List<TestResult> testResultsWith(List<ExplorationResult> chosen) {
+        List<TestResult> results = new ArrayList<>();
+        untested.forEach(reason -> results.add(resultOfGap("coverage", reason)));
+        chosen.forEach(search -> results.add(resultOfPreset(search)));
+        List<String> unreachable = unreachableConditions();
+        if (!unreachable.isEmpty()) {
+            // This is a gap and not a failure, because a condition may need a feature that these presets lack.
+            String reason = "no state of " + Phrases.count(rows.size(), "preset") + " meets @Sometimes "
+                    + String.join(", ", unreachable);
+            results.add(resultOfGap(SOMETIMES_RESULT_NAME, reason));
+        }
+        if (!presetsNotSearched.isEmpty()) {
+            String reason = "interrupted before " + Phrases.count(presetsNotSearched.size(), "preset");
+            results.add(resultOfGap("search", reason));
+        }
+        return results;
+    }
+
+    private static TestResult resultOfGap(String testName, String reason) {
+        return ModelVerdicts.judge(new Gaps(testName, reason));
+    }
+
+    /** The verdict on one preset. */
+    TestResult resultOfPreset(ExplorationResult search) {
+        String name = search.settings().preset().name();
+        if (isFailure(search)) {
+            return ModelVerdicts.judge(new Diverged(name, describeFailure()));
+        }
+        return ModelVerdicts.judge(new Explored(name, statesVisited(search), gaps(search)));
+    }
+
+    private static long statesVisited(ExplorationResult search) {
+        return search.outcome().distinct();
+    }
+
+    // ---- a failure
 
     boolean hasFailed() {
         return rows.stream().anyMatch(ExploreReport::isFailure);
     }
 
-    /** Whether the search of a preset has found a failing run. */
-    private static boolean isFailure(ExplorationResult row) {
-        return row.failingSteps() != null;
-    }
-
-    private static long statesVisited(ExplorationResult row) {
-        return row.outcome().distinct();
-    }
-
-    /** The last line of the report: the verdict and its reason. */
-    public String verdictSentence() {
-        return verdictLine().text();
-    }
-
-    /** The two parts of the {@link #verdictSentence}. */
-    public VerdictLine verdictLine() {
-        return new VerdictLine(verdict(), conclusion());
-    }
-
-    /** The reason for the verdict. */
-    public String conclusion() {
-        long states = rows.stream().mapToLong(ExploreReport::statesVisited).sum();
-        if (verdict() == Verdict.PASS) {
-            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
-                    + ", no divergence, deadlock or leak";
-        }
-        return hasFailed() ? describeFailure() : summariseInconclusive();
+    private static boolean isFailure(ExplorationResult search) {
+        return search.failingSteps() != null;
     }
 
     /** Names the preset that has failed, the length of the failing run, what it breaks, and its file. */
     private String describeFailure() {
-        ExplorationResult last = rows.get(rows.size() - 1);
-        // If the specification breaks its own invariant, there is no counterexample. Then take the steps from the row.
-        List<?> ops = counterexample == null ? last.failingSteps() : counterexample.steps();
-        String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
-        String where = last.settings().preset().name() + " in " + steps;
-        String breaks =
-                counterexample == null ? "" : ", " + counterexample.divergence().brief();
-        return where + breaks + (cexFileName == null ? "" : "; see " + cexFileName);
+        ExplorationResult failed = rows.get(rows.size() - 1);
+        String preset = failed.settings().preset().name();
+        String seeFile = cexFileName == null ? "" : "; see " + cexFileName;
+        if (counterexample != null) {
+            String length = Phrases.count(counterexample.steps().size(), "step");
+            return preset + " in " + length + ", " + counterexample.divergence().brief() + seeFile;
+        }
+        // There is no counterexample if the specification has broken its own invariant.
+        List<Op> steps = failed.failingSteps();
+        return preset + " in " + Phrases.count(steps == null ? 0 : steps.size(), "step") + seeFile;
     }
 
-    /** The first few reasons for an inconclusive verdict, in one line. */
-    private String summariseInconclusive() {
-        List<String> reasons = inconclusiveMessages();
+    // ---- gaps
+
+    private String describeFirstGaps() {
+        List<String> reasons = tests().stream()
+                .filter(TestResult::isInconclusive)
+                .map(TestResult::message)
+                .toList();
         if (reasons.size() <= MAX_REASONS) {
             return String.join("; ", reasons);
         }
         return String.join("; ", reasons.subList(0, MAX_REASONS)) + "; and " + (reasons.size() - MAX_REASONS) + " more";
     }
 
-    private List<String> inconclusiveMessages() {
-        return tests().stream()
-                .filter(TestResult::isInconclusive)
-                .map(TestResult::message)
-                .toList();
-    }
-
-    /**
-     * The report as a list of test results: one for each preset, and one for each gap that concerns no single preset.
-     * If there is a counterexample, its preset is left out, because the caller reports that failure itself.
-     */
-    public List<TestResult> tests() {
-        return tests(rows.stream()
-                .filter(row -> !isFailure(row) || counterexample == null)
-                .toList());
-    }
-
-    /** One result for each of the given presets, and one for each gap that concerns no single preset. */
-    private List<TestResult> tests(List<ExplorationResult> chosenRows) {
-        List<TestResult> tests = new ArrayList<>();
-        untested.forEach(reason -> tests.add(ModelVerdicts.judge(new Gaps("coverage", reason))));
-        chosenRows.forEach(row -> tests.add(resultOfPreset(row)));
-        if (!unreachableConditions().isEmpty()) {
-            // An unmet condition is a gap and not a failure, because it may need a feature that these presets lack.
-            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES_RESULT_NAME, describeUnreachableConditions())));
-        }
-        if (!presetsNotSearched.isEmpty()) {
-            tests.add(ModelVerdicts.judge(
-                    new Gaps("search", "interrupted before " + Phrases.count(presetsNotSearched.size(), "preset"))));
-        }
-        return tests;
-    }
-
-    /** The verdict on one preset. */
-    TestResult resultOfPreset(ExplorationResult row) {
-        String name = row.settings().preset().name();
-        return ModelVerdicts.judge(
-                isFailure(row)
-                        ? new Diverged(name, describeFailure())
-                        : new Explored(name, statesVisited(row), gaps(row)));
-    }
-
-    /** The gaps that keep a preset without a failure from passing, each as a phrase. */
-    List<String> gaps(ExplorationResult row) {
+    /** The gaps in the search of one preset, each as a phrase. */
+    List<String> gaps(ExplorationResult search) {
         List<String> gaps = new ArrayList<>();
+        boolean sawEveryState = search.isExhausted();
         // A preset that combines features, such as swap and fork, is meant to test how they interact.
-        if (row.featuresNeverTogether()) {
+        if (search.featuresNeverTogether()) {
             gaps.add("its features never acted on the same page");
         }
         // A widened preset has been made larger to reach some goal, such as two pages in swap at once.
-        Widening widening = row.settings().preset().widening();
-        if (widening != null && row.isExhausted() && row.statesMeetingWideningGoal() == 0) {
+        Widening widening = search.settings().preset().widening();
+        if (widening != null && sawEveryState && search.statesMeetingWideningGoal() == 0) {
             gaps.add("it never had " + widening.goal());
         }
-        if (!row.isExhausted()) {
-            gaps.add(describeLimit(row));
+        if (!sawEveryState) {
+            gaps.add(describeLimit(search));
         }
-        // In each state, the progress check searches for a way to finish all calls and free all memory. It may give up.
-        if (row.statesWithProgressUndecided() > 0) {
-            gaps.add("the progress check gave up in " + Phrases.count(row.statesWithProgressUndecided(), "state"));
+        // In each state, the progress check looks for a way to finish all calls and free all memory. It may give up.
+        if (search.statesWithProgressUndecided() > 0) {
+            gaps.add("the progress check gave up in " + Phrases.count(search.statesWithProgressUndecided(), "state"));
         }
-        // The search was looking for one particular failure, and has ignored failures of other kinds.
-        if (row.ignoredFailures() > 0) {
-            gaps.add(Phrases.count(row.ignoredFailures(), "divergence") + " of another kind");
+        // A search for one particular failure ignores failures of other kinds.
+        if (search.ignoredFailures() > 0) {
+            gaps.add(Phrases.count(search.ignoredFailures(), "divergence") + " of another kind");
         }
-        if (!enabledButNeverRun(row).isEmpty()) {
-            gaps.add("enabled but never run: " + String.join(", ", enabledButNeverRun(row)));
+        boolean mustHaveRunEverything = requiresEveryOperation && sawEveryState && !isFailure(search);
+        if (mustHaveRunEverything && !search.operationsNeverTaken().isEmpty()) {
+            gaps.add("enabled but never run: " + String.join(", ", search.operationsNeverTaken()));
         }
         return gaps;
     }
 
-    /** The enabled operations that count as gaps because they never ran. Only a complete, passing search has any. */
-    private List<String> enabledButNeverRun(ExplorationResult row) {
-        return requiresEveryOperation && row.isExhausted() && !isFailure(row) ? row.operationsNeverTaken() : List.of();
-    }
-
     /** Says why a search has not visited every state. */
-    private static String describeLimit(ExplorationResult row) {
-        // The reason names what has stopped the search early. If it is null, the search has ended at its depth limit.
-        String reason = row.outcome().reason();
-        return reason == null
-                ? "the depth of " + row.settings().depth() + " steps was reached"
-                : "stopped at depth " + row.depth() + ", " + reason;
+    private static String describeLimit(ExplorationResult search) {
+        String reasonForEarlyStop = search.outcome().reason();
+        return reasonForEarlyStop == null
+                ? "the depth of " + search.settings().depth() + " steps was reached"
+                : "stopped at depth " + search.depth() + ", " + reasonForEarlyStop;
     }
 
-    /** The {@code @Sometimes} conditions that hold in no state. Empty unless all presets were searched completely. */
+    /**
+     * The implementation under test may mark a condition with {@code @Sometimes}, to demand that it holds in at least
+     * one state. Lists those that hold in no state. The list is empty unless all presets were searched completely.
+     */
     private List<String> unreachableConditions() {
         boolean complete = presetsNotSearched.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
         return complete ? coverage().commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
-    }
-
-    private String describeUnreachableConditions() {
-        return "no state of " + Phrases.count(rows.size(), "preset") + " meets @Sometimes "
-                + String.join(", ", unreachableConditions());
     }
 
     // ---- parts of the printed report
@@ -229,7 +225,7 @@ public record ExploreReport(
      */
     public List<String> monitorsForReview() {
         return rows.stream()
-                .flatMap(row -> row.monitorsBrokenForReview().stream())
+                .flatMap(search -> search.monitorsBrokenForReview().stream())
                 .distinct()
                 .toList();
     }
@@ -240,10 +236,10 @@ public record ExploreReport(
      */
     public List<String> traceOfSpecification() {
         List<String> lines = new ArrayList<>();
-        for (ExplorationResult row : rows) {
-            List<Op> failing = row.failingSteps();
-            SearchResult.Violation violation = row.outcome().violation();
-            boolean isOfSpecificationAlone = row.settings().design() == null;
+        for (ExplorationResult search : rows) {
+            List<Op> failing = search.failingSteps();
+            SearchResult.Violation violation = search.outcome().violation();
+            boolean isOfSpecificationAlone = search.settings().design() == null;
             if (failing != null && violation != null && isOfSpecificationAlone) {
                 lines.add(violation.property());
                 failing.forEach(op -> lines.add("  " + OpText.of(op)));
@@ -263,16 +259,16 @@ public record ExploreReport(
     }
 
     /** Divides {@code count} by the seconds that the search of a preset has taken. */
-    static long perSecond(long count, ExplorationResult row) {
-        return row.nanos() == 0 ? 0 : Math.round(count * 1e9 / row.nanos());
+    static long perSecond(long count, ExplorationResult search) {
+        return search.nanos() == 0 ? 0 : Math.round(count * 1e9 / search.nanos());
     }
 
     /** Why the search of a preset ended, as tables show it. */
-    public String describeOutcome(ExplorationResult row) {
-        if (isFailure(row)) {
-            return resultOfPreset(row).verdict().name();
+    public String describeOutcome(ExplorationResult search) {
+        if (isFailure(search)) {
+            return resultOfPreset(search).verdict().name();
         }
-        return row.isExhausted() ? "exhausted" : "limit";
+        return search.isExhausted() ? "exhausted" : "limit";
     }
 
     /** What the searches of all presets have reached together. */

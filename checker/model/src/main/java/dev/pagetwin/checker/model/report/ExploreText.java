@@ -37,16 +37,20 @@ final class ExploreText {
             lines.add("");
             lines.addAll(neverReachedTable());
             lines.add("");
-            lines.addAll(
-                    Wrap.words("never reached  ", joinOrNone(report.coverage().neverReached())));
-            // A rejection is a reason for which an operation can be refused. It is "given" if the search has seen it.
-            int total = report.coverage().rejectionReasonCount();
-            int given = total - report.coverage().rejectionsNeverGiven().size();
-            lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
-            lines.addAll(Wrap.words(
-                    "rejections never given  ", joinOrNone(report.coverage().rejectionsNeverGiven())));
-            lines.addAll(Wrap.words("arguments never taken  ", argumentsNeverTaken()));
+            lines.addAll(neverReachedLists());
         }
+        return lines;
+    }
+
+    private List<String> neverReachedLists() {
+        ExploreCoverage coverage = report.coverage();
+        List<String> lines = new ArrayList<>(Wrap.words("never reached  ", joinOrNone(coverage.neverReached())));
+        // A rejection is a reason for which an operation can be refused. It is "given" if the search has seen it.
+        int total = coverage.rejectionReasonCount();
+        int given = total - coverage.rejectionsNeverGiven().size();
+        lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
+        lines.addAll(Wrap.words("rejections never given  ", joinOrNone(coverage.rejectionsNeverGiven())));
+        lines.addAll(Wrap.words("arguments never taken  ", argumentsNeverTaken()));
         return lines;
     }
 

@@ -73,18 +73,24 @@ public final class FailureAdvice {
         // So it needs a design whose calls can be traced.
         boolean isTraceableUserDesign = design.probe().tracesCalls() && !isBuiltIn(design);
         if (isTraceableUserDesign) {
-            if (CrashPlace.isInDesign(failure)) {
-                return thrownAt(failure);
-            }
-            if (failure.failure() == FailureClass.CRASH) {
-                lines.add("no line of the design has thrown: also check what its hooks return");
-            }
-            lines.addAll(new DesignEvidence(failure, recording, design.probe()).lines());
+            lines.addAll(placesInUserDesign(failure, recording, design));
         } else if (isBugInBuiltInDesign(cex, design)) {
             lines.addAll(thrownAt(failure));
             lines.add(
                     "step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
         }
+        return lines;
+    }
+
+    private static List<String> placesInUserDesign(Divergence failure, RecordedRun recording, Design design) {
+        if (CrashPlace.isInDesign(failure)) {
+            return thrownAt(failure);
+        }
+        List<String> lines = new ArrayList<>();
+        if (failure.failure() == FailureClass.CRASH) {
+            lines.add("no line of the design has thrown: also check what its hooks return");
+        }
+        lines.addAll(new DesignEvidence(failure, recording, design.probe()).lines());
         return lines;
     }
 

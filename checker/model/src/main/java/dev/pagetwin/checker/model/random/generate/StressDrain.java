@@ -19,23 +19,17 @@ import java.util.List;
 
 /**
  * The drain phase of a {@link StressRun}, which is a long random test that fills and drains a machine in rounds. This
- * phase discards, reads or rewrites all or about half of the pages of every process. That leaves holes in the tables of
- * the implementation under test, which the next round fills again.
+ * phase removes or replaces all or about half of the pages of every process. That leaves holes in the tables of the
+ * implementation under test, which the next round fills again.
  *
- * <p>A stress run either swaps its pages out (it <em>fills swap</em>) or keeps them resident. {@link #drainSwap} and
- * {@link #drainMemory} handle the two cases.
- *
- * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@link LiveRun#takeStepsOf} takes
- * those steps.
+ * <p>The fill phase has left the pages either in swap or in memory. {@link #drainSwap} and {@link #drainMemory} handle
+ * the two cases.
  */
 final class StressDrain {
-    /** In mode {@code REWRITE}, about this many resident pages of each process are migrated at most. */
+    /** Roughly the most resident pages of one process that a drain migrates. */
     private static final int MIGRATIONS_PER_DRAIN = 32;
 
-    /**
-     * What the drain phase does to pages in swap. Resident pages are discarded in every mode, except that
-     * {@code REWRITE} migrates some.
-     */
+    /** What {@link #drainSwap} does to the pages in swap. */
     private enum Mode {
         /** The pages are zapped where they are. */
         DISCARD,
@@ -52,9 +46,11 @@ final class StressDrain {
     private final StressFill filler;
     private final LiveRun run;
     private final RandomNumbers random;
+
+    /** Supplies the steps of whole actions, such as the migration of a folio. */
     private final RandomGoals goals;
 
-    /** Makes whole system calls. At the end of the run, it also reads back and frees all memory. */
+    /** Makes whole system calls, such as those that discard pages. */
     private final Cleanup cleanup;
 
     StressDrain(
@@ -71,34 +67,104 @@ final class StressDrain {
     /** Drains the pages of every process, and then ends any swapoff. */
     void drain(boolean isLastRound) {
         Mode mode = random.pick(List.of(Mode.values()));
-        SwapDeviceId device = random.pick(bounds.deviceIds());
-        boolean hasBegunSwapoff = mode == Mode.SWAPOFF && size.fillsSwap() && cleanup.makeCall(new Swapoff(device));
-        // The final cleanup would free all resident memory in a single call. To test freeing it piece by piece, the
-        // last round does that first. (Swap needs no such help, because the cleanup reads it back page by page.)
-        boolean mustEmptyMemory = !size.fillsSwap() && isLastRound;
-        // Discarding all of swap would leave no saved tags to read back and check.
-        boolean mustLeaveSomePages = size.fillsSwap() && mode == Mode.DISCARD;
-        // Swap is drained page by page, and memory by whole contpte blocks.
-        int pagesPerUnit = size.fillsSwap() ? 1 : bounds.contPtes();
-        boolean drainsEverything = hasBegunSwapoff || mustEmptyMemory || (!mustLeaveSomePages && random.oneIn(3));
-        for (Va va : addressesToDrain(pagesPerUnit, drainsEverything)) {
+        SwapDeviceId swapoffDevice = random.pick(bounds.deviceIds());
+        if (size.fillsSwap()) {
+            drainSwap(mode, swapoffDevice);
+        } else {
+            // Resident pages are replaced by migration.
+            drainMemory(/* migratesSome= */ mode == Mode.REWRITE, isLastRound);
+        }
+    }
+
+    // ---- pages in swap
+
+    /** Drains swap page by page. */
+    private void drainSwap(Mode mode, SwapDeviceId swapoffDevice) {
+        boolean drainsEverything = switch (mode) {
+            // Discarding all of swap would leave no saved tags to read back and check.
+            case DISCARD -> false;
+            case READ, REWRITE -> random.oneIn(3);
+            case SWAPOFF -> {
+                boolean hasBegunSwapoff = cleanup.makeCall(new Swapoff(swapoffDevice));
+                yield hasBegunSwapoff || random.oneIn(3);
+            }
+        };
+        for (Va va : addressesToDrain(/* pagesPerUnit= */ 1, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
                     return;
                 }
-                if (!size.fillsSwap()) {
-                    drainMemory(mode, mm, va, pagesPerUnit);
-                } else if (filler.isPopulated(mm, va)) {
-                    drainSwap(mode, mm, va);
+                if (filler.isPopulated(mm, va)) {
+                    drainSwappedPage(mode, mm, va);
                 }
             }
         }
-        if (size.fillsSwap()) {
+        cleanup.discardResidentPages();
+        flushSlotCache();
+        cleanup.endSwapoff();
+    }
+
+    private void drainSwappedPage(Mode mode, MmId mm, Va va) {
+        boolean areAllFramesInUse = run.machine().folios().size() == bounds.pages();
+        if (areAllFramesInUse) {
             cleanup.discardResidentPages();
+        }
+        switch (mode) {
+            case DISCARD -> cleanup.discard(mm, va, /* pages= */ 1);
+            case READ -> cleanup.readBack(mm, va);
+            case REWRITE -> filler.write(mm, va);
+            case SWAPOFF -> {
+                SlotId slot = KernelGoals.slotAt(run.machine(), mm, va);
+                if (slot != null && run.machine().deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF) {
+                    // Bring the page back from swap, as try_to_unuse() does.
+                    run.takeStepsOf(goals.unuse(mm, va));
+                }
+            }
+        }
+    }
+
+    // ---- pages in memory
+
+    /** Drains memory by whole contpte blocks. Without contpte, a block has the size of the largest folio. */
+    private void drainMemory(boolean migratesSome, boolean isLastRound) {
+        int blockPages = bounds.contPtes();
+        // The last round drains everything, to test freeing memory piece by piece. Otherwise the end of the run would
+        // free it all in a single call.
+        boolean drainsEverything = isLastRound || random.oneIn(3);
+        int migratesOneIn = 1 + size.pages() / MIGRATIONS_PER_DRAIN;
+        for (Va va : addressesToDrain(blockPages, drainsEverything)) {
+            for (MmId mm : run.machine().mms().keys()) {
+                if (run.isOver()) {
+                    return;
+                }
+                Pfn page = run.machine().mm(mm).page(va);
+                if (migratesSome && page != null && random.oneIn(migratesOneIn)) {
+                    run.takeStepsOf(goals.migrate(page));
+                    cleanup.finishCalls();
+                } else if (hasAnyPte(mm, va, blockPages)) {
+                    discardBlock(mm, va, blockPages);
+                }
+            }
         }
         flushSlotCache();
         cleanup.endSwapoff();
     }
+
+    private boolean hasAnyPte(MmId mm, Va first, int pages) {
+        return run.machine().mm(mm).firstPopulated(first, first.plus(pages - 1)) != null;
+    }
+
+    /** Discards a block. Usually discards one of its pages first, which breaks up the contpte block or the folio. */
+    private void discardBlock(MmId mm, Va first, int pages) {
+        if (pages > 1 && !random.oneIn(4)) {
+            // With the dirty and access flags clear, the hardware can set them during the discard.
+            run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(mm, first));
+            cleanup.discard(mm, first.plus(random.nextInt(pages)), /* pages= */ 1);
+        }
+        cleanup.discard(mm, first, pages);
+    }
+
+    // ---- for both cases
 
     /** Releases the freed swap slots that still wait in the slot cache. */
     private void flushSlotCache() {
@@ -126,50 +192,5 @@ final class StressDrain {
             Collections.reverse(addresses);
         }
         return addresses;
-    }
-
-    /**
-     * Discards {@code pages} resident pages from an address on. In mode {@code REWRITE}, sometimes migrates the folio
-     * at that address instead.
-     */
-    private void drainMemory(Mode mode, MmId mm, Va va, int pages) {
-        Pfn page = run.machine().mm(mm).page(va);
-        int migratesOneIn = 1 + size.pages() / MIGRATIONS_PER_DRAIN;
-        if (mode == Mode.REWRITE && page != null && random.oneIn(migratesOneIn)) {
-            run.takeStepsOf(goals.migrate(page));
-            cleanup.finishCalls();
-        } else if (hasAnyPte(mm, va, pages)) {
-            if (pages > 1 && !random.oneIn(4)) {
-                // Sometimes clear the dirty and access flags, so that the hardware can set them during the discard.
-                run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(mm, va));
-                // Discard one page first, which breaks up its contpte block or folio.
-                cleanup.discard(mm, va.plus(random.nextInt(pages)), /* pages= */ 1);
-            }
-            cleanup.discard(mm, va, pages);
-        }
-    }
-
-    private boolean hasAnyPte(MmId mm, Va first, int pages) {
-        return run.machine().mm(mm).firstPopulated(first, first.plus(pages - 1)) != null;
-    }
-
-    /** Drains one page of a run that fills swap. If all frames are in use, it first frees them. */
-    private void drainSwap(Mode mode, MmId mm, Va va) {
-        boolean areAllFramesInUse = run.machine().folios().size() == bounds.pages();
-        if (areAllFramesInUse) {
-            cleanup.discardResidentPages();
-        }
-        switch (mode) {
-            case DISCARD -> cleanup.discard(mm, va, /* pages= */ 1);
-            case READ -> cleanup.readBack(mm, va);
-            case REWRITE -> filler.write(mm, va);
-            case SWAPOFF -> {
-                SlotId slot = KernelGoals.slotAt(run.machine(), mm, va);
-                if (slot != null && run.machine().deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF) {
-                    // Bring the page back from swap, as try_to_unuse() does.
-                    run.takeStepsOf(goals.unuse(mm, va));
-                }
-            }
-        }
     }
 }

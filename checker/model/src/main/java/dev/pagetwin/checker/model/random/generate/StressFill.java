@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.vma.Mprotect;
@@ -22,29 +23,8 @@ import java.util.List;
  *
  * <p>A run that <em>fills swap</em> swaps each folio out as soon as it is written. The implementation must then
  * allocate memory to save the folio's tags. In some rounds, this class makes those allocations fail.
- *
- * <p>A <em>goal</em> is an action of several steps, such as "swap this folio out". {@link LiveRun#takeStepsOf} takes
- * those steps, and returns whether they all succeeded.
  */
 final class StressFill {
-    /**
-     * The most attempts that {@link Pressure#EACH_NTH} makes fail for one folio. Each attempt repeats the allocations
-     * of the attempt before, so the cost is quadratic.
-     */
-    private static final int MAX_FAILURES = 64;
-
-    /** Which of the implementation's allocations for saved tags are made to fail. */
-    private enum Pressure {
-        NONE,
-        /** From some page on, every allocation fails. */
-        LASTING,
-        /**
-         * Saving a folio's tags fails at the first allocation, is retried and fails at the second, and so on until it
-         * succeeds.
-         */
-        EACH_NTH
-    }
-
     private final StressSize size;
     private final Bounds bounds;
 
@@ -53,16 +33,14 @@ final class StressFill {
 
     private final LiveRun run;
     private final RandomNumbers random;
+
+    /** Supplies the steps of whole actions, such as a write with its page faults. */
     private final RandomGoals goals;
 
     /** Makes whole system calls, and finishes calls that are in progress. */
     private final Cleanup cleanup;
 
-    /** Differs from {@code NONE} only while {@link #fill} runs. */
-    private Pressure pressure = Pressure.NONE;
-
-    /** The number of swap-outs that still succeed before lasting pressure begins. */
-    private int swapOutsBeforePressure;
+    private final FailingSwapOut swapOut;
 
     StressFill(
             StressSize size, StressRange range, LiveRun run, RandomNumbers random, RandomGoals goals, Cleanup cleanup) {
@@ -73,20 +51,15 @@ final class StressFill {
         this.random = random;
         this.goals = goals;
         this.cleanup = cleanup;
+        this.swapOut = new FailingSwapOut(run, random, goals);
     }
 
-    /**
-     * Chooses how allocations fail, and populates the range. {@link Pressure#LASTING} keeps swap from filling, so the
-     * first round never uses it.
-     */
+    /** Populates the range. {@code round} counts from 0. */
     void fill(int round) {
-        pressure = random.oneIn(3) ? Pressure.EACH_NTH : Pressure.NONE;
-        if (round > 0 && random.oneIn(3)) {
-            pressure = Pressure.LASTING;
-            swapOutsBeforePressure = random.nextBoolean() ? 0 : random.nextInt(size.pages());
-        }
+        // Allocations that fail for good keep swap from filling, so the first round never has them.
+        swapOut.chooseFailures(/* mayFailForGood= */ round > 0, /* plannedSwapOuts= */ size.pages());
         populate();
-        pressure = Pressure.NONE;
+        swapOut.endFailures();
     }
 
     /** Writes to each page of the range that is not yet resident or in swap. */
@@ -114,14 +87,16 @@ final class StressFill {
      * earlier round may have unmapped or protected them.
      */
     private void repairVma(Va va) {
-        Va first = Va.of(StressRange.alignDown(va.index(), bounds.contPtes()));
+        Va blockStart = Va.of(StressRange.alignDown(va.index(), bounds.contPtes()));
         // The address space may end within the block.
-        for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
-            Vma vma = run.machine().mm(range.parent()).vmas().get(first.plus(i));
+        int pages = Math.min(bounds.contPtes(), bounds.vas() - blockStart.index());
+        for (int i = 0; i < pages; i++) {
+            Va address = blockStart.plus(i);
+            Vma vma = run.machine().mm(range.parent()).vmas().get(address);
             if (vma == null) {
-                cleanup.makeCall(range.mmap(first.plus(i), /* length= */ 1));
+                cleanup.makeCall(range.mmap(address, /* length= */ 1));
             } else if (!vma.mte() || !vma.prot().writable()) {
-                cleanup.makeCall(new Mprotect(range.parent(), first.plus(i), /* len= */ 1, Prot.RW, /* mte= */ true));
+                cleanup.makeCall(new Mprotect(range.parent(), address, /* len= */ 1, Prot.RW, /* mte= */ true));
             }
         }
     }
@@ -131,18 +106,24 @@ final class StressFill {
         run.takeStepsOf(goals.write(mm, va));
         cleanup.finishCalls();
         Pfn page = run.machine().mm(mm).page(va);
-        if (page == null || !size.fillsSwap()) {
-            return;
+        if (page != null && size.fillsSwap()) {
+            writeRestOfFolio(mm, va, page);
+            swapOutAll();
         }
-        // Write to the following pages of the folio, but stop at the end of the address space.
-        for (int i = 1; i < run.machine().folio(page).pages() && bounds.inRange(va, i + 1); i++) {
-            // The guard of a step returns the reason why the step is rejected, or null if the step is allowed.
-            boolean isWritableWithoutFault = new Store(mm, va.plus(i), /* data= */ 0).guard(run.machine()) == null;
-            if (isWritableWithoutFault) {
+    }
+
+    /** Writes to the pages after {@code va}, up to the size of its folio or to the end of the address space. */
+    private void writeRestOfFolio(MmId mm, Va va, Pfn page) {
+        for (int i = 1; i < run.machine().folio(page).pages() && va.index() + i < bounds.vas(); i++) {
+            if (isWritableWithoutFault(mm, va.plus(i))) {
                 run.takeStepsOf(goals.write(mm, va.plus(i)));
             }
         }
-        swapOutAll();
+    }
+
+    private boolean isWritableWithoutFault(MmId mm, Va va) {
+        Rejection rejection = new Store(mm, va, /* data= */ 0).guard(run.machine());
+        return rejection == null;
     }
 
     /**
@@ -151,40 +132,77 @@ final class StressFill {
      */
     void swapOutAll() {
         for (Pfn page : run.machine().folios().keys()) {
-            swapOut(page);
+            swapOut.attempt(page);
         }
         if (!run.machine().folios().isEmpty()) {
             cleanup.discardResidentPages();
         }
     }
 
-    /** Swaps out one folio, with the allocation failures that the current {@link Pressure} calls for. */
-    private void swapOut(Pfn page) {
-        if (pressure == Pressure.LASTING) {
-            boolean hasPressureBegun = swapOutsBeforePressure <= 0;
-            swapOutsBeforePressure--;
-            if (hasPressureBegun) {
-                run.takeStepsOf(goals.swapOut(page, () -> Op.Alloc.FAILS));
-                return;
+    /** Swaps folios out, and makes some of the implementation's allocations for their tags fail. */
+    private static final class FailingSwapOut {
+        /** The most retries for one folio. Each repeats the allocations before it, so the cost is quadratic. */
+        private static final int MAX_RETRIES = 64;
+
+        private enum Failures {
+            NONE,
+            /** From some swap-out on, every allocation fails. */
+            FOR_GOOD,
+            /** A swap-out fails at its first allocation, is retried and fails at the second, and so on. */
+            EACH_IN_TURN
+        }
+
+        private final LiveRun run;
+        private final RandomNumbers random;
+        private final RandomGoals goals;
+        private Failures failures = Failures.NONE;
+
+        /** The number of swap-outs that still succeed before {@link Failures#FOR_GOOD} takes effect. */
+        private int successesLeft;
+
+        FailingSwapOut(LiveRun run, RandomNumbers random, RandomGoals goals) {
+            this.run = run;
+            this.random = random;
+            this.goals = goals;
+        }
+
+        /** Draws which allocations fail from now until {@link #endFailures}. */
+        void chooseFailures(boolean mayFailForGood, int plannedSwapOuts) {
+            failures = random.oneIn(3) ? Failures.EACH_IN_TURN : Failures.NONE;
+            if (mayFailForGood && random.oneIn(3)) {
+                failures = Failures.FOR_GOOD;
+                successesLeft = random.nextBoolean() ? 0 : random.nextInt(plannedSwapOuts);
             }
         }
-        boolean laterAllocationsFailToo = random.nextBoolean();
-        if (pressure == Pressure.EACH_NTH) {
-            failEachAllocationInTurn(page, laterAllocationsFailToo);
-        }
-        run.takeStepsOf(goals.swapOut(page));
-    }
 
-    /**
-     * Tries to swap out a folio with the first allocation failing, then with the second, and so on. Stops when the
-     * swap-out succeeds, or when it fails for another reason, before it gets to the chosen allocation.
-     */
-    private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
-        for (int nth = 1; nth <= MAX_FAILURES; nth++) {
-            Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);
-            boolean isSwappedOut = run.takeStepsOf(goals.swapOut(page, () -> failing));
-            if (isSwappedOut || run.twin().implementation().allocationsOfLastStep() < nth) {
-                return;
+        void endFailures() {
+            failures = Failures.NONE;
+        }
+
+        /** Tries to swap out one folio, with the chosen failures. */
+        void attempt(Pfn page) {
+            if (failures == Failures.FOR_GOOD) {
+                if (successesLeft == 0) {
+                    run.takeStepsOf(goals.swapOut(page, () -> Op.Alloc.FAILS));
+                    return;
+                }
+                successesLeft--;
+            }
+            boolean laterAllocationsFailToo = random.nextBoolean();
+            if (failures == Failures.EACH_IN_TURN) {
+                failEachAllocationInTurn(page, laterAllocationsFailToo);
+            }
+            run.takeStepsOf(goals.swapOut(page));
+        }
+
+        /** Stops when the swap-out succeeds, or fails for another reason before it gets to the chosen allocation. */
+        private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
+            for (int nth = 1; nth <= MAX_RETRIES; nth++) {
+                Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);
+                boolean isSwappedOut = run.takeStepsOf(goals.swapOut(page, () -> failing));
+                if (isSwappedOut || run.twin().implementation().allocationsOfLastStep() < nth) {
+                    return;
+                }
             }
         }
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.cleanup.Placement;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Op;
@@ -16,6 +17,9 @@ import java.util.List;
  * range, and may replace the parent.
  */
 final class StressRange {
+    /** {@link #randomPlacement} spreads pages out only if it can put them at least this far apart. */
+    private static final int MIN_SPREADING_STRIDE = 8;
+
     private final Bounds bounds;
 
     /** The length of the range. */
@@ -33,6 +37,24 @@ final class StressRange {
         int highestStart = bounds.vas() - pages;
         int startInBetween = alignDown(random.nextInt(highestStart + 1), 1 << bounds.order());
         this.start = random.pick(List.of(0, highestStart, startInBetween));
+    }
+
+    /**
+     * Creates the allocator that gives frames or swap slots to the range's pages. If there is plenty of room, it
+     * spreads the pages out, so that both low and high numbers are used. For example, 80 pages in 4096 slots lie 64
+     * slots apart. Otherwise the pages lie next to each other.
+     *
+     * @param available the number of frames or slots in the machine
+     */
+    static Placement randomPlacement(int available, int pages, RandomNumbers random) {
+        // About available / pages, rounded up to a power of two.
+        int stride = Integer.highestOneBit(Math.max(1, 2 * available / pages - 1));
+        if (stride >= MIN_SPREADING_STRIDE) {
+            return new Placement(available, /* first= */ random.nextInt(available), stride);
+        }
+        int first = random.nextBoolean() ? 0 : random.nextInt(available);
+        // A stride of 0 reuses a freed frame or slot at once, and a stride of 1 moves on to the next.
+        return new Placement(available, first, /* stride= */ random.nextInt(2));
     }
 
     /** Rounds down to a multiple of {@code alignment}, which is a power of two. */

@@ -23,12 +23,9 @@ import dev.pagetwin.spec.state.Va;
  *       some rounds while allocations fail. See {@link StressFill}.
  *   <li><em>Disturb</em>: fork and end children, perhaps move the range, and take bursts of random steps.
  *   <li><em>Drain</em>: discard, read or rewrite all or about half of the pages. See {@link StressDrain}.
- *   <li><em>Reuse</em>: let ordinary data use the blocks of tag storage that hold no tags. This needs <em>dynamic tag
- *       storage</em>, where the memory for tags may hold data while no tagged page needs it.
+ *   <li><em>Reuse tag storage</em>: on some machines, a block of the RAM for tags may hold ordinary data while no
+ *       tagged page needs it. Put data into such blocks.
  * </ol>
- *
- * <p>{@link Cleanup#makeCall} makes the whole system call that begins with a given step, and returns whether the call
- * could begin. A call that the state does not allow is skipped.
  */
 public final class StressRun {
     private static final int STEPS_PER_BURST = 20;
@@ -42,11 +39,8 @@ public final class StressRun {
     /** A run needs a second round, to reuse the frames, slots and tag storage that the first has freed. */
     private static final int MIN_ROUNDS = 2;
 
-    /** With dynamic tag storage, one round in so many frees all memory. */
+    /** If tag storage can hold data, one round in so many frees all memory. */
     private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
-
-    /** {@link #placement} spreads allocations out only if it can put them at least this far apart. */
-    private static final int MIN_SPREADING_STRIDE = 8;
 
     private final StressSize size;
 
@@ -55,7 +49,10 @@ public final class StressRun {
 
     private final LiveRun run;
     private final RandomNumbers random;
+
+    /** Makes whole system calls, and skips those that the state does not allow. Also frees memory. */
     private final Cleanup cleanup;
+
     private final StressRange range;
     private final StressFill filler;
     private final StressDrain drainer;
@@ -66,30 +63,14 @@ public final class StressRun {
         this.bounds = size.preset().bounds();
         this.run = run;
         this.random = random;
-        Placement frames = placement(bounds.pages(), size.pages(), random);
-        Placement slots = placement(bounds.slots(), size.pages(), random);
+        Placement frames = StressRange.randomPlacement(bounds.pages(), size.pages(), random);
+        Placement slots = StressRange.randomPlacement(bounds.slots(), size.pages(), random);
         RandomGoals goals = new RandomGoals(size.preset(), run::allows, random, frames, slots)
                 .adaptFailuresTo(run.twin().comparison());
         this.cleanup = new Cleanup(run, goals);
         this.range = new StressRange(size, random);
         this.filler = new StressFill(size, range, run, random, goals, cleanup);
         this.drainer = new StressDrain(size, filler, run, random, goals, cleanup);
-    }
-
-    /**
-     * Creates an allocator that hands out {@code count} frames or swap slots to the run's {@code pages} pages. If there
-     * is plenty of room, it spreads the pages out, so that both low and high numbers are used. For example, 80 pages in
-     * 4096 slots lie 64 slots apart. Otherwise the pages lie next to each other.
-     */
-    private static Placement placement(int count, int pages, RandomNumbers random) {
-        // About count / pages, rounded up to a power of two.
-        int stride = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
-        if (stride >= MIN_SPREADING_STRIDE) {
-            return new Placement(count, /* first= */ random.nextInt(count), stride);
-        }
-        int first = random.nextBoolean() ? 0 : random.nextInt(count);
-        // A stride of 0 reuses a freed frame or slot at once, and a stride of 1 moves on to the next.
-        return new Placement(count, first, /* stride= */ random.nextInt(2));
     }
 
     /** Takes the steps of all rounds, and then reads back and frees all memory. */
@@ -99,11 +80,7 @@ public final class StressRun {
         // Comparing whole states is slow on a large machine. So it is done only every so many steps, and by
         // checkState() between the phases.
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
-        // Hand the parent's role to a random process, so that it is not always process 0.
-        MmId firstChild = random.pick(bounds.mmIds());
-        if (cleanup.makeCall(new Fork(range.parent(), firstChild)) && cleanup.makeCall(new Exit(range.parent()))) {
-            range.handOverTo(firstChild);
-        }
+        replaceParentByRandomProcess();
         cleanup.makeCall(range.mmapWholeRange());
         int maxRounds = size.steps() / MIN_STEPS_PER_ROUND;
         for (int round = 0; round < maxRounds && needsRound(round) && !run.isOver(); round++) {
@@ -117,6 +94,15 @@ public final class StressRun {
         }
         // Append the final steps, which read back and free all memory.
         cleanup.append();
+    }
+
+    /** Forks a child and ends the parent, so that the parent is not always process 0. */
+    private void replaceParentByRandomProcess() {
+        MmId child = random.pick(bounds.mmIds());
+        boolean hasForked = cleanup.makeCall(new Fork(range.parent(), child));
+        if (hasForked && cleanup.makeCall(new Exit(range.parent()))) {
+            range.handOverTo(child);
+        }
     }
 
     /** Whether the round with this number, counted from 0, is still needed to make the run long enough. */
@@ -161,19 +147,22 @@ public final class StressRun {
         }
     }
 
-    /** Takes a few bursts of random steps. Each burst stays near one random address of the range. */
     private void takeRandomBursts() {
         int maxBursts = size.fillsSwap() ? 1 : 4;
-        for (int bursts = random.nextInt(maxBursts + 1); bursts > 0 && !run.isOver(); bursts--) {
-            Va centre = Va.of(range.start() + random.nextInt(size.pages()));
-            // The generator draws the arguments of its steps only from this neighbourhood.
-            Neighbourhood near = Neighbourhood.around(run.machine(), centre, random);
-            new Generator(size.preset(), near::valuesOf)
-                    .randomRun(random.nextLong(), run::allows)
-                    .takeSteps(run, STEPS_PER_BURST, /* testsRejections= */ false);
-            cleanup.finishCalls();
-            cleanup.endSwapoff();
+        int bursts = random.nextInt(maxBursts + 1);
+        for (int i = 0; i < bursts && !run.isOver(); i++) {
+            takeBurstNear(Va.of(range.start() + random.nextInt(size.pages())));
         }
+    }
+
+    /** Takes some random steps whose arguments all lie near one address, and then finishes what they have begun. */
+    private void takeBurstNear(Va centre) {
+        Neighbourhood near = Neighbourhood.around(run.machine(), centre, random);
+        Generator generator = new Generator(size.preset(), near::valuesOf);
+        Generator.RandomRun burst = generator.randomRun(/* seed= */ random.nextLong(), run::allows);
+        burst.takeSteps(run, STEPS_PER_BURST, /* testsRejections= */ false);
+        cleanup.finishCalls();
+        cleanup.endSwapoff();
     }
 
     // ---- reusing tag storage
@@ -183,8 +172,8 @@ public final class StressRun {
      * since a single tagged page of any process keeps a block in use. So some rounds free all memory first.
      */
     private void giveTagStorageToData(int round) {
-        boolean hasDynamicTagStorage = run.machine().managed();
-        if (hasDynamicTagStorage && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
+        boolean canTagStorageHoldData = run.machine().managed();
+        if (canTagStorageHoldData && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
             cleanup.reuseTagStorage(/* blocks= */ block -> true);
             // freeEverything() has also removed the parent's mapping, which the next round needs.
@@ -204,9 +193,9 @@ public final class StressRun {
                 cleanup.makeCall(new Exit(mm));
             }
         }
-        // tearDown() frees all memory, and ends all processes but one. If a child is still alive, it might end the
-        // parent.
-        if (run.machine().mms().size() == 1) {
+        // tearDown() keeps just one process alive. While a child exists, that might not be the parent.
+        boolean isParentAlone = run.machine().mms().size() == 1;
+        if (isParentAlone) {
             cleanup.tearDown();
         }
     }

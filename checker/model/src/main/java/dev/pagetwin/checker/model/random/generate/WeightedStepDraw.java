@@ -14,9 +14,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Draws an enabled step for one random run of a {@link Generator}. It first draws an <em>operation</em> (a kind of
- * step, such as mmap) by its weight, and then looks for arguments with which the specification accepts the step in the
- * current state {@code m}. Such a step is <em>enabled</em>.
+ * Draws the next step of a random run ({@link Generator}). It first draws an <em>operation</em> (a kind of step, such
+ * as mmap) by its weight. Then it looks for arguments that make the step <em>enabled</em>, which means that the
+ * specification accepts it in the current state.
  */
 final class WeightedStepDraw {
     /**
@@ -32,10 +32,10 @@ final class WeightedStepDraw {
      */
     private static final int CLOSES_ONE_IN = 8;
 
-    /** One table for each operation. A table holds the possible values of each argument. */
-    private final List<OpTable> tables;
+    /** The operations, each with the possible values of its arguments. */
+    private final List<OpTable> operations;
 
-    /** The weight of each of the tables; 0 if its operation is off in this run. */
+    /** The weight of each of the operations; 0 if it is switched off in this run. */
     private final int[] weights;
 
     /** One in so many draws may choose a step with an injected failure, such as a failed allocation. */
@@ -50,13 +50,13 @@ final class WeightedStepDraw {
     private final RandomNumbers random;
 
     WeightedStepDraw(
-            List<OpTable> tables,
+            List<OpTable> operations,
             int[] weights,
             int failsOneIn,
             Predicate<Op> allowed,
             RandomGoals goals,
             RandomNumbers random) {
-        this.tables = tables;
+        this.operations = operations;
         this.weights = weights;
         this.failsOneIn = failsOneIn;
         this.allowed = allowed;
@@ -65,32 +65,20 @@ final class WeightedStepDraw {
     }
 
     /**
-     * Gives each table its weight for one run. Some operations are switched off at random, so that the others occur
-     * more often (swarm testing).
+     * Gives each operation its weight for one run. Some are switched off at random, so that the others occur more often
+     * (swarm testing). That can hit single operations, or whole groups such as all steps of migration.
      *
-     * @param preset says which groups of operations the run may use
+     * @param preset says which optional groups the run may use
      * @param favoursRaces whether the run should leave system calls and faults unfinished for long
      */
-    static int[] drawWeights(Preset preset, List<OpTable> tables, boolean favoursRaces, RandomNumbers random) {
-        int[] weights = new int[tables.size()];
-        // A third of the runs switch off some single operations.
-        boolean dropsOperations = random.oneIn(3);
-        // A path is a group of operations, such as all steps of migration. If the preset allows every optional path,
-        // then the run switches off each of these paths with a chance of one half.
-        Set<String> optionalPaths = Preset.OPTIONAL_PATHS;
-        boolean dropsPaths = preset.paths().equals(optionalPaths);
-        // The coin is tossed once for each path, and this map remembers the result.
-        Map<String, Boolean> droppedPaths = new HashMap<>();
+    static int[] drawWeights(Preset preset, List<OpTable> operations, boolean favoursRaces, RandomNumbers random) {
+        boolean dropsSingleOperations = random.oneIn(3);
+        GroupSwitches groups = new GroupSwitches(preset, random);
+        int[] weights = new int[operations.size()];
         for (int i = 0; i < weights.length; i++) {
-            OpKind kind = tables.get(i).kind();
-            if (dropsOperations && random.oneIn(8)) {
-                // The weight stays 0, which switches the operation off.
-                continue;
-            }
-            boolean mayDropPath = dropsPaths && optionalPaths.contains(kind.path());
-            boolean isPathDropped =
-                    mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
-            if (!isPathDropped) {
+            OpKind kind = operations.get(i).kind();
+            boolean isDropped = dropsSingleOperations && random.oneIn(8);
+            if (!isDropped && !groups.isGroupOff(kind)) {
                 weights[i] = favoursRaces ? Weights.weightFavouringRaces(kind) : Weights.defaultWeight(kind);
             }
         }
@@ -101,50 +89,40 @@ final class WeightedStepDraw {
      * Draws operations by their weights, each at most once, until an operation has an enabled step that is worth
      * taking. Returns null if no step is enabled.
      *
+     * @param m the specification's current state
      * @param inCall whether some process has begun a system call or a page fault, and has not finished it
      */
     @Nullable
     Op draw(Machine m, boolean inCall) {
-        int[] remainingWeights = new int[weights.length];
-        int total = 0;
-        for (int i = 0; i < remainingWeights.length; i++) {
-            // A step that continues a call is always rejected while no process is in a call.
-            boolean canBeEnabled = inCall || !tables.get(i).continuesCall();
-            remainingWeights[i] = canBeEnabled ? weights[i] : 0;
-            total += remainingWeights[i];
-        }
+        Lottery lottery = new Lottery(weightsOfPossibleOperations(inCall));
         boolean mayFail = random.oneIn(failsOneIn);
         Op firstEnabled = null;
-        while (total > 0) {
-            int drawn = indexOfTicket(remainingWeights, random.nextInt(total));
-            // This is a random enabled step of the operation, or null if none was found.
-            Op op = tables.get(drawn).findEnabledStep(m, allowed, mayFail, random);
-            if (op != null && isWorthTaking(op, m)) {
-                return op;
+        while (!lottery.isEmpty()) {
+            OpTable operation = operations.get(lottery.drawAndRemove(random));
+            Op step = operation.findEnabledStep(m, allowed, mayFail, random);
+            if (step == null) {
+                continue;
+            }
+            if (isWorthTaking(step, m)) {
+                return step;
             }
             if (firstEnabled == null) {
-                firstEnabled = op;
+                firstEnabled = step;
             }
-            total -= remainingWeights[drawn];
-            remainingWeights[drawn] = 0;
         }
         // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
         Op finishing = goals.finishAllWork().next(m);
         return finishing == null ? firstEnabled : finishing;
     }
 
-    /**
-     * Treats each weight as that many consecutive lottery tickets, and returns the index that holds the given ticket.
-     * With the weights 2, 0 and 3, index 0 holds tickets 0 and 1, and index 2 holds tickets 2 to 4.
-     */
-    private static int indexOfTicket(int[] ticketCounts, int ticket) {
-        int index = 0;
-        int rest = ticket;
-        while (rest >= ticketCounts[index]) {
-            rest -= ticketCounts[index];
-            index++;
+    /** A copy of the weights. While no process is in a call, the operations that continue a call get weight 0. */
+    private int[] weightsOfPossibleOperations(boolean inCall) {
+        int[] copy = new int[weights.length];
+        for (int i = 0; i < copy.length; i++) {
+            boolean isPossible = inCall || !operations.get(i).continuesCall();
+            copy[i] = isPossible ? weights[i] : 0;
         }
-        return index;
+        return copy;
     }
 
     /**
@@ -159,5 +137,57 @@ final class WeightedStepDraw {
         boolean hasEffect =
                 outcome.result() instanceof Result.Failed || !outcome.machine().equals(m);
         return hasEffect || random.oneIn(UNCHANGED_ONE_IN);
+    }
+
+    /** If the preset allows all optional groups of operations, tosses a coin for each of them to switch it off. */
+    private static final class GroupSwitches {
+        private static final Set<String> OPTIONAL_GROUPS = Preset.OPTIONAL_PATHS;
+
+        private final boolean allowsAllGroups;
+        private final RandomNumbers random;
+        private final Map<String, Boolean> isOffByGroup = new HashMap<>();
+
+        GroupSwitches(Preset preset, RandomNumbers random) {
+            this.allowsAllGroups = preset.paths().equals(OPTIONAL_GROUPS);
+            this.random = random;
+        }
+
+        boolean isGroupOff(OpKind kind) {
+            String group = kind.path();
+            boolean mayBeOff = allowsAllGroups && OPTIONAL_GROUPS.contains(group);
+            return mayBeOff && isOffByGroup.computeIfAbsent(group, unused -> random.nextBoolean());
+        }
+    }
+
+    /**
+     * Draws indexes by weight, each at most once. A weight is a number of consecutive tickets. With the weights 2, 0
+     * and 3, index 0 holds tickets 0 and 1, and index 2 holds tickets 2 to 4.
+     */
+    private static final class Lottery {
+        private final int[] ticketCounts;
+        private int total;
+
+        Lottery(int[] ticketCounts) {
+            this.ticketCounts = ticketCounts;
+            for (int count : ticketCounts) {
+                total += count;
+            }
+        }
+
+        boolean isEmpty() {
+            return total == 0;
+        }
+
+        int drawAndRemove(RandomNumbers random) {
+            int ticket = random.nextInt(total);
+            int index = 0;
+            while (ticket >= ticketCounts[index]) {
+                ticket -= ticketCounts[index];
+                index++;
+            }
+            total -= ticketCounts[index];
+            ticketCounts[index] = 0;
+            return index;
+        }
     }
 }

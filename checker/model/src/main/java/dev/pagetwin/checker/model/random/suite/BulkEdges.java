@@ -33,22 +33,30 @@ import java.util.List;
 final class BulkEdges {
     private static final int RANDOM_CALLS = 10;
 
-    // All address spaces share one array of PTEs, and each has 42 pages. The second block begins at PTE 512, which is
-    // page 8 of address space 12 (12 * 42 + 8). The third begins at PTE 1024, which is page 16 of address space 24.
-    // These two address spaces are the parent and the child. So a fork crosses a boundary at page 8 of its source, and
-    // at page 16 of its destination, although the machine is small.
+    // All processes share one array of PTEs, and each has 42 pages in it. Parent and child are the two processes
+    // within which a new block begins:
+    //
+    //   PTE  512 = 12 * 42 +  8, which is page  8 of process 12, the parent
+    //   PTE 1024 = 24 * 42 + 16, which is page 16 of process 24, the child
+    //
+    // So a fork crosses a boundary both in its source and in its destination, although the machine is small.
     private static final int VAS = 42;
     private static final MmId PARENT = MmId.of(PageTables.BLOCK / VAS);
     private static final MmId CHILD = MmId.of(2 * PageTables.BLOCK / VAS);
+    private static final int PARENT_BOUNDARY = PageTables.BLOCK % VAS;
+    private static final int CHILD_BOUNDARY = 2 * PARENT_BOUNDARY;
 
-    /** The parent's first page in a new block of PTEs, which is page 8. In the child, it is page {@code 2 * EDGE}. */
-    private static final int EDGE = PageTables.BLOCK % VAS;
+    /** The most pages that the parent populates. They reach a little past both boundaries. */
+    private static final int FILLED_PAGES = CHILD_BOUNDARY + 2;
 
-    /** The most pages that the parent populates. They reach a little past the boundaries of parent and child. */
-    private static final int FILLED_PAGES = 2 * EDGE + 2;
+    /** The first slot in the second word of the bitmap. */
+    private static final int WORD_BOUNDARY = Long.SIZE;
 
-    private static final int FRAMES = Long.SIZE + 8;
-    private static final int SLOTS = Long.SIZE + 8;
+    /** The first swap-out begins this many slots before the end of a word, or of a device. */
+    private static final int SLOTS_BEFORE_BOUNDARY = PARENT_BOUNDARY;
+
+    private static final int FRAMES = WORD_BOUNDARY + 8;
+    private static final int SLOTS = WORD_BOUNDARY + 8;
 
     /** The number of tags in a page. */
     private static final int GRANULES = 3;
@@ -64,26 +72,24 @@ final class BulkEdges {
             /* mms= */ List.of(PARENT, PARENT, PARENT, PARENT, PARENT, CHILD),
             /* addresses= */ List.of(
                     0,
-                    EDGE - 3,
-                    EDGE - 1,
-                    EDGE,
-                    EDGE,
-                    EDGE + 1,
-                    2 * EDGE - 1,
-                    2 * EDGE,
+                    PARENT_BOUNDARY - 3,
+                    PARENT_BOUNDARY - 1,
+                    PARENT_BOUNDARY,
+                    PARENT_BOUNDARY,
+                    PARENT_BOUNDARY + 1,
+                    CHILD_BOUNDARY - 1,
+                    CHILD_BOUNDARY,
                     FILLED_PAGES,
                     VAS - FILLED_PAGES),
-            /* frames= */ List.of(0, FILLED_PAGES, 2 * FILLED_PAGES, Long.SIZE - 2),
-            /* slots= */ List.of(0, Long.SIZE - EDGE, Long.SIZE - 3, Long.SIZE - 1, Long.SIZE));
+            /* frames= */ List.of(0, FILLED_PAGES, 2 * FILLED_PAGES, WORD_BOUNDARY - 2),
+            /* slots= */ List.of(
+                    0, WORD_BOUNDARY - SLOTS_BEFORE_BOUNDARY, WORD_BOUNDARY - 3, WORD_BOUNDARY - 1, WORD_BOUNDARY));
 
     private BulkEdges() {}
 
-    /**
-     * Draws a machine. It has either two swap devices of {@link #EDGE} slots each, or one device with more than 64
-     * slots.
-     */
+    /** Draws a machine. It has either one swap device with more than 64 slots, or two small devices. */
     static Bounds machine(RandomNumbers random) {
-        Bounds bounds = new Bounds(
+        Bounds oneDevice = new Bounds(
                         /* mms= */ CHILD.index() + 1,
                         VAS,
                         FRAMES,
@@ -93,9 +99,12 @@ final class BulkEdges {
                         /* data= */ 16,
                         RandomBulkCalls.randomSwapProfile(random))
                 .withOrder(1);
-        return random.nextBoolean()
-                ? bounds
-                : bounds.withSizes(bounds.mms(), VAS, /* newSlots= */ 2 * EDGE).withDevices(2);
+        if (random.nextBoolean()) {
+            return oneDevice;
+        }
+        return oneDevice
+                .withSizes(oneDevice.mms(), VAS, /* newSlots= */ 2 * SLOTS_BEFORE_BOUNDARY)
+                .withDevices(2);
     }
 
     /** Fills the parent's memory, and makes random calls. On average, one call is replaced by an {@link #obstacle}. */
@@ -112,20 +121,36 @@ final class BulkEdges {
      * implementation's fast loops for swap handle only untagged pages.
      */
     private static void fill(LiveRun run, RandomNumbers random) {
-        // The VMA allows tags from this page on. With FILLED_PAGES, only the empty page at the end allows them.
-        int firstMtePage = random.pick(List.of(FILLED_PAGES, FILLED_PAGES, FILLED_PAGES, EDGE + 2, 0));
+        int firstMtePage = mapParent(run, random);
+        // The populated pages sometimes begin or end exactly at a boundary.
+        int start = random.oneIn(4) ? PARENT_BOUNDARY : 0;
+        int end = random.pick(List.of(FILLED_PAGES, FILLED_PAGES, FILLED_PAGES, CHILD_BOUNDARY, PARENT_BOUNDARY));
+        populateInPieces(run, start, end, random);
+        int firstTaggedPage = Math.max(start, firstMtePage);
+        if (firstTaggedPage < end) {
+            int taggedPages = end - firstTaggedPage;
+            run.take(new Bulk.SetTags(PARENT, Va.of(firstTaggedPage), taggedPages, GRANULES, HIGHEST_VALUE));
+        }
+        perhapsSwapOut(run, random);
+    }
+
+    /** Creates the parent, and maps its pages. The last ones allow tags; returns the first of these. */
+    private static int mapParent(LiveRun run, RandomNumbers random) {
         int mappedPages = FILLED_PAGES + 1;
-        // The machine boots with process 0 alone, so the parent must be forked first.
+        // Usually only the last page allows tags, and that page stays empty.
+        int lastPage = mappedPages - 1;
+        int firstMtePage = random.pick(List.of(lastPage, lastPage, lastPage, PARENT_BOUNDARY + 2, 0));
+        // The machine boots with process 0 alone.
         run.take(new Fork(MmId.of(0), PARENT));
         run.take(new Mmap(PARENT, Va.of(0), mappedPages, Prot.RW, /* mte= */ false));
         run.take(new Mprotect(PARENT, Va.of(firstMtePage), mappedPages - firstMtePage, Prot.RW, /* mte= */ true));
+        return firstMtePage;
+    }
 
-        // The populated pages sometimes begin or end exactly at a boundary.
-        int start = random.oneIn(4) ? EDGE : 0;
-        int end = random.pick(List.of(FILLED_PAGES, FILLED_PAGES, FILLED_PAGES, 2 * EDGE, EDGE));
+    /** Gives each piece different data, so that a misplaced page is detected. */
+    private static void populateInPieces(LiveRun run, int start, int end, RandomNumbers random) {
         int va = start;
         while (va < end) {
-            // Populate the range in pieces, each with different data, so that a misplaced page is detected.
             int len = Math.min(end - va, 1 + random.nextInt(FILLED_PAGES));
             run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), /* data= */ 1 + va % HIGHEST_VALUE));
             va += len;
@@ -135,16 +160,14 @@ final class BulkEdges {
                 va++;
             }
         }
-        int firstTaggedPage = Math.max(start, firstMtePage);
-        if (firstTaggedPage < end) {
-            int taggedPages = end - firstTaggedPage;
-            run.take(new Bulk.SetTags(PARENT, Va.of(firstTaggedPage), taggedPages, GRANULES, HIGHEST_VALUE));
-        }
-        int swappedPages = random.pick(List.of(0, 0, EDGE, FILLED_PAGES, FILLED_PAGES));
-        if (swappedPages > 0) {
-            // Begin EDGE slots before a boundary: the end of the bitmap's first word, or the end of the first device.
-            SlotId firstSlot = SlotId.of(run.machine().bounds().devices() == 1 ? Long.SIZE - EDGE : 0);
-            run.take(new Bulk.SwapOut(PARENT, Va.of(0), swappedPages, firstSlot));
+    }
+
+    private static void perhapsSwapOut(LiveRun run, RandomNumbers random) {
+        int pages = random.pick(List.of(0, 0, PARENT_BOUNDARY, FILLED_PAGES, FILLED_PAGES));
+        if (pages > 0) {
+            // With two devices, the boundary is the end of the first device.
+            int boundarySlot = run.machine().bounds().devices() == 1 ? WORD_BOUNDARY : SLOTS_BEFORE_BOUNDARY;
+            run.take(new Bulk.SwapOut(PARENT, Va.of(0), pages, SlotId.of(boundarySlot - SLOTS_BEFORE_BOUNDARY)));
         }
     }
 
@@ -155,6 +178,6 @@ final class BulkEdges {
                 new Mlock(PARENT, va, /* len= */ 2),
                 new Pin(PARENT, va, /* write= */ true),
                 new ZeroPage.Fault(PARENT, va),
-                new Large.Fault(PARENT, va, /* order= */ 1, Pfn.of(Long.SIZE))));
+                new Large.Fault(PARENT, va, /* order= */ 1, Pfn.of(WORD_BOUNDARY))));
     }
 }

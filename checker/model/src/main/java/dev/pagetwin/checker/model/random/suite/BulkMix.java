@@ -40,7 +40,20 @@ final class BulkMix {
 
     private static final int ROUNDS_PER_SNAPSHOT = 3;
 
-    private BulkMix() {}
+    /** The process that exists at boot. */
+    private static final MmId MM = MmId.of(0);
+
+    private final LiveRun run;
+    private final RandomNumbers random;
+
+    /** The part of the machine that the script uses. */
+    private final Bounds bounds;
+
+    private BulkMix(LiveRun run, RandomNumbers random) {
+        this.run = run;
+        this.random = random;
+        this.bounds = partToUse(run.machine().bounds());
+    }
 
     /** A small machine with shmem and large folios. */
     static Bounds machine(RandomNumbers random) {
@@ -74,84 +87,103 @@ final class BulkMix {
                 .withRegions(List.of(region));
     }
 
+    /**
+     * The script uses only the first few addresses, frames and slots of a large machine. Steps from the whole machine
+     * would never touch the same page.
+     */
+    private static Bounds partToUse(Bounds whole) {
+        return ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
+    }
+
     /** Fills the address space with private memory and shmem. Each round then takes single steps and bulk calls. */
     static void run(LiveRun run, RandomNumbers random) {
-        // The caller may supply a large machine. The script then uses only its first few addresses, frames and slots,
-        // because steps from the whole machine would never touch the same page.
-        Bounds whole = run.machine().bounds();
-        Bounds bounds =
-                ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
-        RandomBulkCalls bulkCalls = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
-        Generator.RandomRun singleSteps =
-                new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(random.nextLong());
-        Cleanup cleanup = Cleanup.of(run);
-        leaveStaleTags(run, bounds, random);
-        int privatePages = bounds.vas() - random.nextInt(FILE_PAGES + 1);
-        fillWithPrivateMemory(run, bounds, privatePages, random);
-        fillWithShmem(run, Va.of(privatePages), VAS - privatePages, random);
-        // With the strictest comparison, also test that the implementation rejects what the specification rejects.
-        boolean testsRejections = run.twin().comparison() == Compare.STATE;
-        for (int round = 0; round < ROUNDS; round++) {
-            singleSteps.takeSteps(run, random.nextInt(6), testsRejections);
-            if (random.nextBoolean()) {
-                cleanup.finishCalls();
-            }
-            run.take(bulkCalls.drawCall(run.machine()));
-            // Make a second call, or test with a Snapshot step that the implementation can save and restore its state.
-            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : bulkCalls.drawCall(run.machine()));
-        }
+        long seedOfSingleSteps = random.nextLong();
+        BulkMix mix = new BulkMix(run, random);
+        mix.leaveStaleTags();
+        mix.fillAddressSpace();
+        mix.playRounds(seedOfSingleSteps);
     }
 
     /** Tags some frames and frees them, so that their next owner finds stale tags in them. */
-    private static void leaveStaleTags(LiveRun run, Bounds bounds, RandomNumbers random) {
-        MmId mm = MmId.of(0);
-        run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
-        run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), /* data= */ 2));
+    private void leaveStaleTags() {
+        run.take(new Mmap(MM, Va.of(0), VAS, Prot.RW, /* mte= */ true));
+        run.take(new Bulk.Populate(MM, Va.of(0), VAS, Pfn.of(0), /* data= */ 2));
         // SetTags divides each page into objects, and gives each object a tag.
         int objectsPerPage = random.pick(List.of(1, bounds.granules()));
-        run.take(new Bulk.SetTags(mm, Va.of(0), VAS, objectsPerPage, /* tag= */ 15));
-        run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
+        run.take(new Bulk.SetTags(MM, Va.of(0), VAS, objectsPerPage, /* tag= */ 15));
+        run.take(new Bulk.Munmap(MM, Va.of(0), VAS));
     }
 
-    /** Maps {@code mapped} pages from address 0, and populates some of them with large folios or with single pages. */
-    private static void fillWithPrivateMemory(LiveRun run, Bounds bounds, int mapped, RandomNumbers random) {
-        MmId mm = MmId.of(0);
-        run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
+    /** Maps private memory from address 0 on, and shmem after it. */
+    private void fillAddressSpace() {
+        int privatePages = bounds.vas() - random.nextInt(FILE_PAGES + 1);
+        run.take(new Mmap(MM, Va.of(0), privatePages, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
-            // The first folio is always mapped. Each further folio that fits follows with a chance of one half. Further
-            // folios test other positions in the implementation's tables.
-            int folioPages = 1 << bounds.order();
-            for (int va = 0; va + folioPages <= mapped && (va == 0 || random.nextBoolean()); va += folioPages) {
-                Pfn page = Pfn.of((va + folioPages) % FRAMES);
-                // Map the folio with one PMD, or with PTEs.
-                run.take(
-                        random.nextBoolean()
-                                ? new Pmd.Fault(mm, Va.of(va), page)
-                                : new Large.Fault(mm, Va.of(va), bounds.order(), page));
-            }
+            faultInLargeFolios(privatePages);
         } else {
-            run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), /* data= */ 1));
-            run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), /* tag= */ 14));
+            run.take(new Bulk.Populate(MM, Va.of(0), 1 + random.nextInt(privatePages), Pfn.of(0), /* data= */ 1));
+            run.take(new Bulk.SetTags(MM, Va.of(0), privatePages, bounds.granules(), /* tag= */ 14));
+        }
+        fillWithShmem(Va.of(privatePages), VAS - privatePages);
+    }
+
+    /** Faults in a folio at address 0. Each further folio that fits follows with a chance of one half. */
+    private void faultInLargeFolios(int privatePages) {
+        int folioPages = 1 << bounds.order();
+        for (int va = 0; va + folioPages <= privatePages; va += folioPages) {
+            if (va > 0 && !random.nextBoolean()) {
+                return;
+            }
+            Pfn page = Pfn.of((va + folioPages) % FRAMES);
+            boolean mapsWithPmd = random.nextBoolean();
+            if (mapsWithPmd) {
+                run.take(new Pmd.Fault(MM, Va.of(va), page));
+            } else {
+                run.take(new Large.Fault(MM, Va.of(va), bounds.order(), page));
+            }
         }
     }
 
     /** Maps the shmem file from a random offset. Each page stays a hole, gets a tag, or goes to swap with a tag. */
-    private static void fillWithShmem(LiveRun run, Va start, int pages, RandomNumbers random) {
-        MmId mm = MmId.of(0);
+    private void fillWithShmem(Va start, int pages) {
         Offset first = Offset.of(random.nextInt(FILE_PAGES - pages + 1));
-        if (pages == 0 || !run.takeIfEnabled(new Shmem.Mmap(mm, start, pages, first, Prot.RW, /* mte= */ true))) {
+        if (pages == 0 || !run.takeIfEnabled(new Shmem.Mmap(MM, start, pages, first, Prot.RW, /* mte= */ true))) {
             return;
         }
-        // A goal supplies the steps of a whole action: here, the faults for a write, or a swap-out.
+        // KernelGoals supplies the steps of a whole action: here, the faults for a write, or a swap-out.
         KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
         for (int i = 0; i < pages; i++) {
             Va va = start.plus(i);
-            if (!random.oneIn(3) && run.takeStepsOf(goals.access(mm, va, /* write= */ true))) {
-                run.takeIfEnabled(new Stg(mm, va, /* granule= */ 0, /* tag= */ 1 + i));
-                Pfn page = run.machine().mm(mm).page(va);
-                if (page != null && random.nextBoolean()) {
-                    run.takeStepsOf(goals.swapOut(page));
-                }
+            boolean staysHole = random.oneIn(3);
+            if (staysHole || !run.takeStepsOf(goals.access(MM, va, /* write= */ true))) {
+                continue;
+            }
+            run.takeIfEnabled(new Stg(MM, va, /* granule= */ 0, /* tag= */ 1 + i));
+            Pfn page = run.machine().mm(MM).page(va);
+            if (page != null && random.nextBoolean()) {
+                run.takeStepsOf(goals.swapOut(page));
+            }
+        }
+    }
+
+    private void playRounds(long seedOfSingleSteps) {
+        RandomBulkCalls bulkCalls = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
+        Generator.RandomRun singleSteps =
+                new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(seedOfSingleSteps);
+        Cleanup cleanup = Cleanup.of(run);
+        // With the strictest comparison, also test that the implementation rejects what the specification rejects.
+        boolean testsRejections = run.twin().comparison() == Compare.STATE;
+        for (int round = 0; round < ROUNDS; round++) {
+            singleSteps.takeSteps(run, /* steps= */ random.nextInt(6), testsRejections);
+            if (random.nextBoolean()) {
+                cleanup.finishCalls();
+            }
+            run.take(bulkCalls.drawCall(run.machine()));
+            if (round % ROUNDS_PER_SNAPSHOT == 0) {
+                // Test that the implementation can save and restore its state.
+                run.take(new Bulk.Snapshot());
+            } else {
+                run.take(bulkCalls.drawCall(run.machine()));
             }
         }
     }

@@ -71,8 +71,7 @@ final class FastLoopCheck {
         run.take(new Mmap(MM, low, pages, Prot.RW, mte));
         // The first page takes the slow path, which checks that the VMA allows the fault.
         callAndExpectFastLoop(new Bulk.Populate(MM, low, pages, frame, /* data= */ 1), FastLoop.POPULATE, pages - 1);
-        // Taking access away needs only the PTEs. Giving it back uses a second loop, which also reads each page's
-        // flags.
+        // Taking access away needs only the PTEs. Giving it back uses another loop, which also reads page flags.
         callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
         callAndExpectFastLoop(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
         callAndExpectFastLoop(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);
@@ -89,6 +88,10 @@ final class FastLoopCheck {
         Va start = mte ? high : low;
         callAndExpectFastLoop(new Bulk.Fork(MM, CHILD), FastLoop.FORK, pages);
         callAndExpectFastLoop(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
+        unmapByMremapAndMunmap(start, pages, random);
+    }
+
+    private void unmapByMremapAndMunmap(Va start, int pages, RandomNumbers random) {
         // Shrink two pages to one, and move that page onto a third, all within the first three pages of the range.
         // mremap zaps two PTEs for that: the page that it cuts off, and the old page at the destination.
         boolean movesUp = random.nextBoolean();

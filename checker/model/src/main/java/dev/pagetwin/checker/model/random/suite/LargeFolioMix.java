@@ -208,7 +208,7 @@ final class LargeFolioMix {
         }
     }
 
-    /** A random number of pages below the limit. Half of the time it is rounded down to whole folios. */
+    /** A random number of pages below the limit. Half of the time it is rounded down to a multiple of a folio. */
     private int randomPageCount(int limit) {
         int pages = random.nextInt(limit);
         return random.nextBoolean() ? pages : pages - pages % folioPages;

@@ -117,10 +117,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
         int from = random.pick(places.addresses);
         int to = random.pick(places.addresses);
         Va va = Va.of(Math.min(from, to));
-        // Usually add 0 or 1 page to the range, and now and then up to a whole address space.
-        int extraPagesLimit = random.oneIn(OVERLONG_ONE_IN) ? bounds.vas() : 2;
-        int extraPages = random.nextInt(extraPagesLimit);
-        int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + extraPages));
+        int len = randomLength(Math.abs(to - from));
         Pfn page = Pfn.of(random.pick(places.frames));
         return switch (kind) {
             case FORK -> new Bulk.Fork(mm, processOtherThan(mm));
@@ -152,6 +149,13 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
             case SWAPOFF -> new Bulk.Swapoff(random.pick(bounds.deviceIds()), page);
             case SWAPON -> new Swapon(random.pick(bounds.deviceIds()));
         };
+    }
+
+    /** A length of at least one page: the distance plus 0 or 1, and now and then plus up to a whole address space. */
+    private int randomLength(int distance) {
+        int extraPagesLimit = random.oneIn(OVERLONG_ONE_IN) ? bounds.vas() : 2;
+        int extraPages = random.nextInt(extraPagesLimit);
+        return Math.min(bounds.vas(), Math.max(1, distance + extraPages));
     }
 
     private MmId processOtherThan(MmId mm) {

@@ -18,11 +18,8 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.mte.MteScrubbing;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
-import dev.pagetwin.spec.tagstorage.Region;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
@@ -32,14 +29,10 @@ import java.util.stream.Stream;
  * Lists the random runs of the implementation's test suite. The suite is divided into {@link SuitePart}s, and each
  * non-private method here adds the runs of the part with the same name.
  *
- * <p>A run takes random steps on the specification and on a <em>design</em> (an implementation under test). With
- * {@link Compare#STATE}, their states must be equal after each step. With {@link Compare#REFINEMENT}, the design may
- * make other choices, as long as they are safe. A <em>preset</em> is a machine size with a set of allowed operations.
- *
- * <p>A {@link RunSchedule} is an endless series of runs for one design. The series starts with <em>replays</em> of the
- * steps that expose known bugs. It goes on with short runs on small machines, and a few long <em>stress runs</em> on
- * large machines. {@code addFirstRuns} takes the start of the series. {@code addReplaysAndSample} takes all replays,
- * some short runs, and any stress runs that it is given.
+ * <p>A run takes random steps on the specification and on a <em>design</em> (an implementation under test). Its machine
+ * and its allowed operations are a <em>preset</em>. A {@link RunSchedule} is an endless series of runs for one design:
+ * first replays of the steps that expose known bugs, then short runs on small machines, and a few long stress runs on
+ * large machines. Each part takes a selection from such series.
  */
 final class RandomSuiteParts {
     private static final Predicate<Preset> EVERY_PRESET = preset -> true;
@@ -62,7 +55,7 @@ final class RandomSuiteParts {
             bounds -> ptesPerBlock(bounds) == 32 && folioPages(bounds) == ptesPerBlock(bounds),
             bounds -> ptesPerBlock(bounds) > 1 && folioPages(bounds) > ptesPerBlock(bounds));
 
-    /** The built-in designs that differ from the reference only in how they store saved tags. */
+    /** The built-in designs that differ from the reference only in where they keep the tags of swapped pages. */
     static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
 
     private RandomSuiteParts() {}
@@ -73,9 +66,8 @@ final class RandomSuiteParts {
         List<SeededBugRun> knownBugs = SeededBugRun.committed();
         RunSchedule schedule = new RunSchedule(Reference.MTE, Compare.STATE, presets, knownBugs);
         runs.addFirstRuns(schedule, /* count= */ 4_000);
-        List<Preset> presetsWithUniqueOperation = presetsWithUniqueOperation();
-        RunSchedule withoutReplays = schedule.withoutReplaysIn(presetsWithUniqueOperation);
-        runs.addFirstRuns(withoutReplays, /* count= */ 50 * presetsWithUniqueOperation.size());
+        List<Preset> easilyMissed = presetsWithUniqueOperation();
+        runs.addFirstRuns(schedule.withoutReplaysIn(easilyMissed), /* count= */ 50 * easilyMissed.size());
     }
 
     /**
@@ -85,12 +77,11 @@ final class RandomSuiteParts {
     private static List<Preset> presetsWithUniqueOperation() {
         List<Preset> small =
                 Presets.forRandomTests().stream().filter(Preset::isTiny).toList();
-        List<String> operations =
+        List<String> allOperations =
                 small.stream().flatMap(preset -> preset.operations().stream()).toList();
-        // An operation is unique if it occurs once in the combined list.
+        Predicate<String> isUnique = operation -> Collections.frequency(allOperations, operation) == 1;
         return small.stream()
-                .filter(preset ->
-                        preset.operations().stream().anyMatch(name -> Collections.frequency(operations, name) == 1))
+                .filter(preset -> preset.operations().stream().anyMatch(isUnique))
                 .toList();
     }
 
@@ -99,9 +90,12 @@ final class RandomSuiteParts {
         for (Design store : STORES) {
             runs.addReplaysAndSample(comparingFullState(store, SWAPS), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
         }
-        // WITH_DATA writes the tags to swap with the data. INLINE allocates nothing for a page that has the same tag
-        // throughout. CACHED restores tags in the swap cache. So their states may differ from the specification's.
-        for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
+        // The states of these designs may differ from the specification's.
+        List<Design> withOtherStates = List.of(
+                StoreDesign.WITH_DATA, // writes the tags to swap with the data
+                StoreDesign.INLINE, // allocates nothing for a page that has the same tag throughout
+                Mte2020Design.CACHED); // restores tags in the swap cache
+        for (Design design : withOtherStates) {
             runs.addReplaysAndSample(allowingSafeChoices(design, SWAPS), /* shortRuns= */ 30);
         }
         runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, IS_SPARC), /* shortRuns= */ 200);
@@ -127,83 +121,26 @@ final class RandomSuiteParts {
         runs.addReplaysAndSample(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* shortRuns= */ 36);
     }
 
-    /**
-     * Tests unusual layouts of dynamic tag storage, which is RAM that holds either tags or data. A {@link Region} has
-     * data pages ({@code mem}) and the pages for their tags. Each tag page serves {@code ratio} data pages, and tag
-     * pages are reserved in blocks. The {@link Claim} policy says when a block is reserved for tags.
-     */
+    /** Tests unusual layouts of dynamic tag storage, which is RAM that holds either tags or data. */
     static void tagStorage(SuiteRuns runs) {
-        Region fromFrameTwo = new Region(
-                /* memStart= */ 2,
-                /* memPages= */ 8,
-                /* tagStart= */ 10,
-                /* tagPages= */ 2,
-                /* blockPages= */ 1,
-                /* ratio= */ 4);
-        Region blocksOfThree = new Region(
-                /* memStart= */ 1,
-                /* memPages= */ 12,
-                /* tagStart= */ 14,
-                /* tagPages= */ 6,
-                /* blockPages= */ 3,
-                /* ratio= */ 2);
-        // These two regions meet at frame 6, so a folio of frames 4 to 7 lies in both.
-        Region lowerOfTwo = new Region(
-                /* memStart= */ 0,
-                /* memPages= */ 6,
-                /* tagStart= */ 12,
-                /* tagPages= */ 2,
-                /* blockPages= */ 2,
-                /* ratio= */ 4);
-        Region upperOfTwo = new Region(
-                /* memStart= */ 6,
-                /* memPages= */ 6,
-                /* tagStart= */ 14,
-                /* tagPages= */ 2,
-                /* blockPages= */ 1,
-                /* ratio= */ 4);
-        Region ordinary = new Region(
-                /* memStart= */ 0,
-                /* memPages= */ 12,
-                /* tagStart= */ 12,
-                /* tagPages= */ 4,
-                /* blockPages= */ 2,
-                /* ratio= */ 4);
-        List<Preset> layouts = List.of(
-                layout(Claim.ON_DEMAND, fromFrameTwo),
-                layout(Claim.ON_DEMAND, blocksOfThree),
-                layout(Claim.ON_DEMAND, lowerOfTwo, upperOfTwo),
-                layout(Claim.WHEN_TAGGED, ordinary),
-                layout(Claim.ALWAYS, ordinary));
+        List<Preset> layouts = TagStorageLayouts.presets();
         runs.addFirstRuns(
                 new RunSchedule(Reference.MTE, Compare.STATE, layouts, /* bugRuns= */ List.of()), /* count= */ 100);
     }
 
-    /** A small machine with these regions and this policy. It has folios of up to 4 pages, and 2 pages of shmem. */
-    private static Preset layout(Claim claim, Region... regions) {
-        Bounds bounds = new Bounds(
-                /* mms= */ 2,
-                /* vas= */ 6,
-                /* pages= */ 20,
-                /* slots= */ 6,
-                /* granules= */ 1,
-                /* tags= */ 3,
-                /* data= */ 2,
-                Profile.DEFAULT.withClaim(claim));
-        return SuiteRuns.presetWithAllOperations(
-                "tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
-    }
-
     /** Tests the code that calls a design's <em>hooks</em> (its methods), with correct sample designs. */
     static void hookAdapters(SuiteRuns runs) {
-        // BufferHooks saves tags in kernel buffers.
-        Design buffers = loadHooks(BufferHooks.class);
-        runs.addReplaysAndSample(allowingSafeChoices(buffers, EVERY_PRESET), /* shortRuns= */ 40);
+        Design savesTagsInBuffers = loadHooks(BufferHooks.class);
+        runs.addReplaysAndSample(allowingSafeChoices(savesTagsInBuffers, EVERY_PRESET), /* shortRuns= */ 40);
         // The script BulkMix alternates random steps with whole system calls on ranges of pages.
-        runs.addScriptedRuns("bulk-mix", buffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
-        // FoldingHooks implements contpte, and MteScrubbing zeroes the tags of every zeroed page.
-        runs.addReplaysAndSample(allowingSafeChoices(loadHooks(FoldingHooks.class), HAS_CONTPTE), /* shortRuns= */ 60);
-        runs.addReplaysAndSample(allowingSafeChoices(loadHooks(MteScrubbing.class), SWAPS), /* shortRuns= */ 10);
+        runs.addScriptedRuns("bulk-mix", savesTagsInBuffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
+
+        Design foldsContpte = loadHooks(FoldingHooks.class);
+        runs.addReplaysAndSample(allowingSafeChoices(foldsContpte, HAS_CONTPTE), /* shortRuns= */ 60);
+
+        Design zeroesTagsWithData = loadHooks(MteScrubbing.class);
+        runs.addReplaysAndSample(allowingSafeChoices(zeroesTagsWithData, SWAPS), /* shortRuns= */ 10);
+
         // The last two designs manage tag storage. The eager design releases a block as soon as no page has its tags
         // there. The lazy design keeps the block until the memory is needed for data.
         Design eagerBlocks = loadHooks(EagerBlockHooks.class);
@@ -248,10 +185,12 @@ final class RandomSuiteParts {
         return 1 << bounds.order();
     }
 
+    /** A schedule in which the design's state must equal the specification's after each step. */
     private static RunSchedule comparingFullState(Design design, Predicate<Preset> isRelevant) {
         return RunSchedule.forPresetsMatching(design, Compare.STATE, isRelevant);
     }
 
+    /** A schedule in which the design may make other choices than the specification, as long as they are safe. */
     private static RunSchedule allowingSafeChoices(Design design, Predicate<Preset> isRelevant) {
         return RunSchedule.forPresetsMatching(design, Compare.REFINEMENT, isRelevant);
     }

@@ -58,9 +58,9 @@ final class SizeThresholdScripts {
     }
 
     /**
-     * The machine for {@link #shareAndPin}. It has just over {@link SparseIntArray#MAX_DENSE_LENGTH} PTEs in all, so pins and
-     * shmem offsets are kept in hash tables instead of arrays. To speed up scans, the implementation also counts PTEs
-     * in blocks of 512 and in groups of 128 blocks. Here the last process reaches into a second group.
+     * The machine for {@link #shareAndPin}. It has just over {@link SparseIntArray#MAX_DENSE_LENGTH} PTEs in all, so
+     * pins and shmem offsets are kept in hash tables instead of arrays. To speed up scans, the implementation also
+     * counts PTEs in blocks of 512 and in groups of 128 blocks. Here the last process reaches into a second group.
      */
     static Bounds manyPtes(RandomNumbers random) {
         return new Bounds(

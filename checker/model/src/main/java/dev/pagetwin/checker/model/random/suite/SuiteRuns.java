@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -93,13 +94,14 @@ final class SuiteRuns {
                     : schedule.planShortRun(SHORT_RUNS_SKIPPED + number, nextSeed());
             // Successive runs take their snapshots after different steps.
             int phase = number % STEPS_PER_SNAPSHOT;
+            Consumer<LiveRun> script = run -> {
+                run.take(new Bulk.Snapshot());
+                LiveRun withSnapshots =
+                        run.withNoOpStep(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
+                original.script().accept(withSnapshots);
+            };
             runs.add(new PlannedRun(
-                    original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, run -> {
-                        run.take(new Bulk.Snapshot());
-                        LiveRun withSnapshots =
-                                run.withNoOpStep(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
-                        original.script().accept(withSnapshots);
-                    }));
+                    original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, script));
         }
     }
 
@@ -122,8 +124,8 @@ final class SuiteRuns {
             Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
             // Adopt the design's own settings for when tags are saved and zeroed.
             Preset preset = DesignPresets.withProfileOfDesign(presetWithAllOperations(name, bounds), design);
-            // The suite's sample designs and CACHED need not have the reference's exact states. REFINEMENT lets them
-            // make other choices, as long as these are safe.
+            // Some designs need not have the reference's exact states: the suite's sample designs, and CACHED, which
+            // restores tags in the swap cache. REFINEMENT lets them make other choices, as long as these are safe.
             boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
             Compare compare = mayDifferFromReference ? Compare.REFINEMENT : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
