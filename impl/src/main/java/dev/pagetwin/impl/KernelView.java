@@ -101,7 +101,7 @@ public final class KernelView {
     }
 
     /** Whether contpte is enabled, so that a PTE's dirty bit may apply to its whole block. */
-    public boolean folds() {
+    public boolean usesContpte() {
         return k.mms.tables().folds();
     }
 
@@ -119,7 +119,7 @@ public final class KernelView {
     }
 
     /** Whether a PMD mapping begins at the page ({@code pmd_leaf}). */
-    public boolean pteHuge(int mm, @VpnNo int va) {
+    public boolean beginsPmdMapping(int mm, @VpnNo int va) {
         return k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
     }
 
@@ -255,7 +255,7 @@ public final class KernelView {
     }
 
     /** Whether tag storage is reserved for the page. */
-    public boolean reserved(@PfnNo int pfn) {
+    public boolean hasReservedTagStorage(@PfnNo int pfn) {
         return k.storage.isDynamic() && k.frames.reserved(pfn);
     }
 

@@ -141,9 +141,9 @@ class KernelTest {
                 steps.step(k);
                 seenInEntries(view, seen);
                 for (int pfn = 0; pfn < STORAGE.frames(); pfn++) {
-                    boolean parked = view.tagState(pfn) == TagState.TAGGED && !view.reserved(pfn);
+                    boolean parked = view.tagState(pfn) == TagState.TAGGED && !view.hasReservedTagStorage(pfn);
                     seen.add(parked ? "tags kept elsewhere" : "");
-                    seen.add(view.reserved(pfn) ? "tags in storage" : "");
+                    seen.add(view.hasReservedTagStorage(pfn) ? "tags in storage" : "");
                     seen.add(view.blockAround(pfn) == pfn && view.blockUsers(pfn) > 1 ? "a shared block" : "");
                 }
             }

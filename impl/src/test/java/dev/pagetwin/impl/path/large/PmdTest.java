@@ -48,13 +48,13 @@ class PmdTest {
         Kernel k = owner();
         assertThat(k.view().refcount(6)).isEqualTo(1);
         assertThat(k.view().mapcount(6)).isEqualTo(1);
-        assertThat(k.view().pteHuge(0, FIRST))
+        assertThat(k.view().beginsPmdMapping(0, FIRST))
                 .as("va %d is mapped by a PMD", FIRST)
                 .isTrue();
-        assertThat(k.view().pteHuge(0, FIRST + 1))
+        assertThat(k.view().beginsPmdMapping(0, FIRST + 1))
                 .as("va %d is mapped by a PMD", FIRST + 1)
                 .isFalse();
-        assertThat(k.view().pteHuge(0, FIRST - 4))
+        assertThat(k.view().beginsPmdMapping(0, FIRST - 4))
                 .as("va %d is mapped by a PMD", FIRST - 4)
                 .isFalse();
         readsBack(k, 0, FIRST);
@@ -74,7 +74,7 @@ class PmdTest {
     void aPartialUnmapSplitsThePmd() {
         Kernel k = owner();
         ok(k.munmap.munmap(0, FIRST + 1, 2));
-        assertThat(k.view().pteHuge(0, FIRST))
+        assertThat(k.view().beginsPmdMapping(0, FIRST))
                 .as("va %d is mapped by a PMD", FIRST)
                 .isFalse();
         ok(k.zap.zap(0));
@@ -99,10 +99,10 @@ class PmdTest {
         Kernel k = owner();
         ok(k.mremap.mremap(0, FIRST, 4, 4, 8));
         ok(k.mremap.movePte(0, /* tableFails= */ false));
-        assertThat(k.view().pteHuge(0, 8)).as("va 8 is mapped by a PMD").isTrue();
+        assertThat(k.view().beginsPmdMapping(0, 8)).as("va 8 is mapped by a PMD").isTrue();
         readsBack(k, 0, 8);
         ok(k.mremap.mremap(0, 8, 4, 4, 14));
-        assertThat(k.view().pteHuge(0, 8)).as("va 8 is mapped by a PMD").isFalse();
+        assertThat(k.view().beginsPmdMapping(0, 8)).as("va 8 is mapped by a PMD").isFalse();
         for (int i = 0; i < 4; i++) {
             ok(k.mremap.movePte(0, /* tableFails= */ false));
         }
@@ -137,7 +137,7 @@ class PmdTest {
         ok(k.migrate.move(4, /* busy= */ false));
         ok(k.pmd.remap(0, FIRST));
         ok(k.migrate.finish(4));
-        assertThat(k.view().pteHuge(0, FIRST))
+        assertThat(k.view().beginsPmdMapping(0, FIRST))
                 .as("va %d is mapped by a PMD", FIRST)
                 .isTrue();
         assertThat(k.view().free(4)).as("page frame 4 is free").isTrue();
@@ -165,7 +165,7 @@ class PmdTest {
         ok(k.pmd.split(0, FIRST, /* freeze= */ false));
         assertThat(k.snapshot()).isNotEqualTo(huge);
         k.restore(huge);
-        assertThat(k.view().pteHuge(0, FIRST))
+        assertThat(k.view().beginsPmdMapping(0, FIRST))
                 .as("va %d is mapped by a PMD", FIRST)
                 .isTrue();
         readsBack(k, 0, FIRST);

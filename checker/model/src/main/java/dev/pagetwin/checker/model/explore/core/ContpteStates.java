@@ -69,7 +69,7 @@ public final class ContpteStates {
                 long word = view.rawPte(mm, va);
                 // Round the address down to a multiple of the PMD size, 2^order pages.
                 int firstOfPmd = (va >> bounds.order()) << bounds.order();
-                if (PteCodec.isValid(word) && !view.pteHuge(mm, firstOfPmd)) {
+                if (PteCodec.isValid(word) && !view.beginsPmdMapping(mm, firstOfPmd)) {
                     ptes.put(address(mm, va), pte(word));
                 }
             }

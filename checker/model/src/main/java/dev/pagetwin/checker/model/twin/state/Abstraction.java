@@ -164,7 +164,7 @@ public final class Abstraction {
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {
-            if (spec.page(id).reserved() != view.reserved(id.index())) {
+            if (spec.page(id).reserved() != view.hasReservedTagStorage(id.index())) {
                 return false;
             }
         }

@@ -36,7 +36,7 @@ final class ContpteTolerance {
         if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
             Pte.Present adjusted = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
             boolean dirtyBitHasSpread =
-                    view.folds() && isDirtyCopyOf(adjusted, expected) && spec.anyPteDirty(mm, adjusted.page());
+                    view.usesContpte() && isDirtyCopyOf(adjusted, expected) && spec.anyPteDirty(mm, adjusted.page());
             return dirtyBitHasSpread ? adjusted.withDirty(expected.dirty()) : adjusted;
         }
         return pte;
@@ -49,7 +49,7 @@ final class ContpteTolerance {
 
     /** Copies the dirty bits that have spread into the specification's state, since later steps read them. */
     static Machine withSpreadDirtyBits(KernelView view, Bounds bounds, Machine spec) {
-        if (!view.folds()) {
+        if (!view.usesContpte()) {
             return spec;
         }
         Machine updated = spec;

@@ -97,7 +97,7 @@ final class MmAbstraction {
 
     /** The PMD mapping that begins at an address, or null. */
     private @Nullable Leaf pmdMapping(int mm, int va, Machine spec) {
-        return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
+        return view.beginsPmdMapping(mm, va) ? new Leaf(spec.bounds().order()) : null;
     }
 
     private @Nullable Vma vma(int mm, int va) {

@@ -81,7 +81,7 @@ final class PageAbstraction {
         int data = view.free(pfn) ? 0 : view.data(pfn);
         TagState state = view.tagState(pfn);
         boolean exclusive = view.anonExclusive(pfn);
-        boolean hasTagStorage = view.reserved(pfn);
+        boolean hasTagStorage = view.hasReservedTagStorage(pfn);
         if (state != TagState.TAGGED) {
             return new Page(data, Tags.zero(tags.length), state, exclusive, hasTagStorage);
         }
@@ -121,7 +121,7 @@ final class PageAbstraction {
         boolean matches = specified.data() == (view.free(pfn) ? 0 : view.data(pfn))
                 && specified.tagState() == state
                 && specified.exclusive() == view.anonExclusive(pfn)
-                && specified.reserved() == view.reserved(pfn);
+                && specified.reserved() == view.hasReservedTagStorage(pfn);
         if (!matches) {
             return false;
         }

@@ -83,7 +83,7 @@ public final class PteAbstraction {
 
     /** Whether the implementation forms contpte blocks at all. */
     boolean usesContpte() {
-        return view.folds();
+        return view.usesContpte();
     }
 
     /** Whether the PTE has {@code PTE_CONT}. */
