@@ -53,7 +53,7 @@ final class ExhaustiveSummary {
      * @param tableNotes notes on the rows that were reused from an interrupted command
      */
     List<String> briefLines(ExploreReport report, List<String> tableNotes) {
-        List<ExplorationResult> rows = report.rows();
+        List<ExplorationResult> rows = report.searches();
         ScopeSummary scope = new ScopeSummary(describeTested(rows));
         if (rows.stream().anyMatch(row -> row.failingSteps() != null)) {
             List<String> lines = new ArrayList<>(scope.lines());

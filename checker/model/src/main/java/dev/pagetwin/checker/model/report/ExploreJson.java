@@ -51,14 +51,14 @@ record ExploreJson(
                 report.verdictSentence(),
                 report.subject(),
                 report.allNotes(),
-                report.rows().stream().map(PresetJson::of).toList(),
+                report.searches().stream().map(PresetJson::of).toList(),
                 report.presetsNotSearched(),
                 report.coverage().neverReached(),
                 report.coverage().rejectionsNeverGiven(),
                 reached,
                 cex == null ? null : CexJson.of(cex),
                 report.cexFileName(),
-                Timing.of(report.rows()));
+                Timing.of(report.searches()));
     }
 
     /**

@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param subject what was explored, in words
  * @param requiresEveryOperation whether an enabled operation that never runs counts as a gap
- * @param rows the search of each preset, in order; only the last one can have failed
+ * @param searches the search of each preset, in order; only the last one can have failed
  * @param counterexample a shortest counterexample, or null
  * @param cexFileName the file of that counterexample, or null
  * @param presetsNotSearched the presets that were not explored because of an interrupt
@@ -41,7 +41,7 @@ public record ExploreReport(
         String subject,
         List<String> notes,
         boolean requiresEveryOperation,
-        List<ExplorationResult> rows,
+        List<ExplorationResult> searches,
         @Nullable Counterexample counterexample,
         @Nullable String cexFileName,
         List<String> presetsNotSearched,
@@ -56,14 +56,14 @@ public record ExploreReport(
 
     /** The verdict, without regard to any baseline (the user's list of known failures). */
     public Verdict verdict() {
-        return RunResult.verdictOf(testResultsWith(rows));
+        return RunResult.verdictOf(testResultsWith(searches));
     }
 
     /** The reason for the verdict. */
     public String conclusion() {
         if (verdict() == Verdict.PASS) {
-            long states = rows.stream().mapToLong(ExploreReport::statesVisited).sum();
-            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
+            long states = searches.stream().mapToLong(ExploreReport::statesVisited).sum();
+            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(searches.size(), "preset")
                     + ", no divergence, deadlock or leak";
         }
         return hasFailed() ? describeFailure() : describeFirstGaps();
@@ -85,9 +85,9 @@ public record ExploreReport(
      */
     public List<TestResult> tests() {
         if (counterexample == null) {
-            return testResultsWith(rows);
+            return testResultsWith(searches);
         }
-        return testResultsWith(rows.stream().filter(search -> !isFailure(search)).toList());
+        return testResultsWith(searches.stream().filter(search -> !isFailure(search)).toList());
     }
 
     /** One result for each of the given searches, and one for each gap that concerns no single preset. */
@@ -98,7 +98,7 @@ public record ExploreReport(
         List<String> unreachable = unreachableConditions();
         if (!unreachable.isEmpty()) {
             // This is a gap and not a failure, because a condition may need a feature that these presets lack.
-            String reason = "no state of " + Phrases.count(rows.size(), "preset") + " meets @Sometimes "
+            String reason = "no state of " + Phrases.count(searches.size(), "preset") + " meets @Sometimes "
                     + String.join(", ", unreachable);
             results.add(resultOfGap(SOMETIMES_RESULT_NAME, reason));
         }
@@ -129,7 +129,7 @@ public record ExploreReport(
     // ---- a failure
 
     boolean hasFailed() {
-        return rows.stream().anyMatch(ExploreReport::isFailure);
+        return searches.stream().anyMatch(ExploreReport::isFailure);
     }
 
     private static boolean isFailure(ExplorationResult search) {
@@ -138,7 +138,7 @@ public record ExploreReport(
 
     /** Names the preset that has failed, the length of the failing run, what it breaks, and its file. */
     private String describeFailure() {
-        ExplorationResult failed = rows.get(rows.size() - 1);
+        ExplorationResult failed = searches.get(searches.size() - 1);
         String preset = failed.settings().preset().name();
         String seeFile = cexFileName == null ? "" : "; see " + cexFileName;
         if (counterexample != null) {
@@ -207,7 +207,7 @@ public record ExploreReport(
      * one state. Lists those that hold in no state. The list is empty unless all presets were searched completely.
      */
     private List<String> unreachableConditions() {
-        boolean complete = presetsNotSearched.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
+        boolean complete = presetsNotSearched.isEmpty() && searches.stream().allMatch(ExplorationResult::isExhausted);
         return complete ? coverage().commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
     }
 
@@ -224,7 +224,7 @@ public record ExploreReport(
      * rule about the PTE writes and TLB flushes of a step.
      */
     public List<String> monitorsForReview() {
-        return rows.stream()
+        return searches.stream()
                 .flatMap(search -> search.monitorsBrokenForReview().stream())
                 .distinct()
                 .toList();
@@ -236,7 +236,7 @@ public record ExploreReport(
      */
     public List<String> traceOfSpecification() {
         List<String> lines = new ArrayList<>();
-        for (ExplorationResult search : rows) {
+        for (ExplorationResult search : searches) {
             List<Op> failing = search.failingSteps();
             SearchResult.Violation violation = search.outcome().violation();
             boolean isOfSpecificationAlone = search.settings().design() == null;
@@ -273,6 +273,6 @@ public record ExploreReport(
 
     /** What the searches of all presets have reached together. */
     public ExploreCoverage coverage() {
-        return new ExploreCoverage(rows);
+        return new ExploreCoverage(searches);
     }
 }

@@ -59,7 +59,7 @@ final class ExploreText {
      * freed.
      */
     private List<String> describeProgress() {
-        List<ExplorationResult> rows = report.rows();
+        List<ExplorationResult> rows = report.searches();
         List<ExplorationResult> proven =
                 rows.stream().filter(ExplorationResult::provesProgress).toList();
         List<String> lines = new ArrayList<>();
@@ -108,7 +108,7 @@ final class ExploreText {
                 ">transitions/s",
                 ">bytes/state",
                 ">collision odds");
-        for (ExplorationResult row : report.rows()) {
+        for (ExplorationResult row : report.searches()) {
             SearchResult outcome = row.outcome();
             table.row(
                     row.settings().preset().name(),
@@ -133,7 +133,7 @@ final class ExploreText {
     private List<String> neverReachedTable() {
         Table table =
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
-        for (ExplorationResult row : report.rows()) {
+        for (ExplorationResult row : report.searches()) {
             table.row(
                     row.settings().preset().name(),
                     row.operationsNeverTaken().size(),
@@ -146,7 +146,7 @@ final class ExploreText {
     }
 
     private String argumentsNeverTaken() {
-        String neverTaken = report.rows().stream()
+        String neverTaken = report.searches().stream()
                 .filter(row -> !row.argumentsNeverTaken().isEmpty())
                 .map(row -> row.settings().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
                 .collect(Collectors.joining("; "));

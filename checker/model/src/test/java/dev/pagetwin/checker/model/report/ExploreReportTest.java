@@ -129,7 +129,7 @@ class ExploreReportTest {
         assertThat(report.verdictSentence())
                 .isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
         ExploreTable table = new ExploreTable(report.requiresEveryOperation());
-        report.rows().forEach(table::add);
+        report.searches().forEach(table::add);
         assertThat(table.text(report.presetsNotSearched()))
                 .endsWith("\t0\tINCONCLUSIVE: its features never acted on the same page\n");
     }

@@ -134,7 +134,7 @@ public final class ActivityRun {
         // There is no activity for exit. Instead, half of the forks become an exit if another process exists.
         if (kind == Kind.FORK && m.mms().size() > 1 && random.nextBoolean()) {
             finishAll();
-            cleanup.makeCall(new Exit(mm));
+            cleanup.tryWholeCall(new Exit(mm));
             return;
         }
         // Usually stay on the same page, so that it builds up a history.

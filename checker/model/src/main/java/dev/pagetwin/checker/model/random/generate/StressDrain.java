@@ -85,7 +85,7 @@ final class StressDrain {
             case DISCARD -> false;
             case READ, REWRITE -> random.oneIn(3);
             case SWAPOFF -> {
-                boolean hasBegunSwapoff = cleanup.makeCall(new Swapoff(swapoffDevice));
+                boolean hasBegunSwapoff = cleanup.tryWholeCall(new Swapoff(swapoffDevice));
                 yield hasBegunSwapoff || random.oneIn(3);
             }
         };

@@ -94,9 +94,9 @@ final class StressFill {
             Va address = blockStart.plus(i);
             Vma vma = run.machine().mm(range.parent()).vmas().get(address);
             if (vma == null) {
-                cleanup.makeCall(range.mmap(address, /* length= */ 1));
+                cleanup.tryWholeCall(range.mmap(address, /* length= */ 1));
             } else if (!vma.mte() || !vma.prot().writable()) {
-                cleanup.makeCall(new Mprotect(range.parent(), address, /* len= */ 1, Prot.RW, /* mte= */ true));
+                cleanup.tryWholeCall(new Mprotect(range.parent(), address, /* len= */ 1, Prot.RW, /* mte= */ true));
             }
         }
     }

@@ -81,7 +81,7 @@ public final class StressRun {
         // checkState() between the phases.
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         replaceParentByRandomProcess();
-        cleanup.makeCall(range.mmapWholeRange());
+        cleanup.tryWholeCall(range.mmapWholeRange());
         int maxRounds = size.steps() / MIN_STEPS_PER_ROUND;
         for (int round = 0; round < maxRounds && needsRound(round) && !run.isOver(); round++) {
             filler.fill(round);
@@ -99,8 +99,8 @@ public final class StressRun {
     /** Forks a child and ends the parent, so that the parent is not always process 0. */
     private void replaceParentByRandomProcess() {
         MmId child = random.pick(bounds.mmIds());
-        boolean hasForked = cleanup.makeCall(new Fork(range.parent(), child));
-        if (hasForked && cleanup.makeCall(new Exit(range.parent()))) {
+        boolean hasForked = cleanup.tryWholeCall(new Fork(range.parent(), child));
+        if (hasForked && cleanup.tryWholeCall(new Exit(range.parent()))) {
             range.handOverTo(child);
         }
     }
@@ -127,9 +127,9 @@ public final class StressRun {
                 continue;
             }
             if (random.oneIn(4)) {
-                cleanup.makeCall(new Exit(child));
+                cleanup.tryWholeCall(new Exit(child));
             } else {
-                cleanup.makeCall(new Fork(range.parent(), child));
+                cleanup.tryWholeCall(new Fork(range.parent(), child));
             }
         }
     }
@@ -141,7 +141,7 @@ public final class StressRun {
         int fartherEnd = isInLowerHalf ? highestStart : 0;
         if (random.nextBoolean()) {
             Op move = new Mremap(range.parent(), Va.of(range.start()), size.pages(), size.pages(), Va.of(fartherEnd));
-            if (cleanup.makeCall(move)) {
+            if (cleanup.tryWholeCall(move)) {
                 range.recordMoveTo(fartherEnd);
             }
         }
@@ -177,7 +177,7 @@ public final class StressRun {
             freeEverything();
             cleanup.reuseTagStorage(/* blocks= */ block -> true);
             // freeEverything() has also removed the parent's mapping, which the next round needs.
-            cleanup.makeCall(range.mmapWholeRange());
+            cleanup.tryWholeCall(range.mmapWholeRange());
         } else {
             cleanup.reuseTagStorage(/* blocks= */ block -> random.oneIn(3));
         }
@@ -187,10 +187,10 @@ public final class StressRun {
     private void freeEverything() {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va pinned : run.machine().mm(mm).pins().keys()) {
-                cleanup.makeCall(new Unpin(mm, pinned));
+                cleanup.tryWholeCall(new Unpin(mm, pinned));
             }
             if (!mm.equals(range.parent())) {
-                cleanup.makeCall(new Exit(mm));
+                cleanup.tryWholeCall(new Exit(mm));
             }
         }
         // tearDown() keeps just one process alive. While a child exists, that might not be the parent.

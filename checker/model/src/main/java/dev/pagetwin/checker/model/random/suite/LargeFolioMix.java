@@ -142,7 +142,7 @@ final class LargeFolioMix {
         fill(owner);
         if (random.nextBoolean()) {
             MmId child = owner.equals(FIRST_MM) ? SECOND_MM : FIRST_MM;
-            cleanup.makeCall(new Fork(owner, child));
+            cleanup.tryWholeCall(new Fork(owner, child));
         }
         for (int folio = 0; folio < FOLIOS; folio++) {
             randomiseState(anyProcess(), start.plus(folio * folioPages));
@@ -185,7 +185,7 @@ final class LargeFolioMix {
         } else if (preparation == Preparation.SWAP_OUT_AND_IN) {
             // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
             // processes, swap the folio out, and swap it in again.
-            cleanup.makeCall(
+            cleanup.tryWholeCall(
                     new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
             for (MmId owner : run.machine().mms().keys()) {
                 run.takeIfEnabled(new Pmd.Split(owner, first, /* freeze= */ false));

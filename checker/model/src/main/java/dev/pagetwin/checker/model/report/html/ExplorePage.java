@@ -42,7 +42,7 @@ public final class ExplorePage {
     private static Section statesSection(ExploreReport report) {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
-        for (ExplorationResult row : report.rows()) {
+        for (ExplorationResult row : report.searches()) {
             String name = row.settings().preset().name();
             long distinctStates = row.outcome().distinct();
             states.put(name, distinctStates);
@@ -65,7 +65,7 @@ public final class ExplorePage {
     /** A curve for each preset. The depth of a state is the least number of steps that lead to it from boot. */
     private static Section depthsSection(ExploreReport report) {
         Map<String, List<Point>> curves = new LinkedHashMap<>();
-        for (ExplorationResult row : report.rows()) {
+        for (ExplorationResult row : report.searches()) {
             List<Point> points = new ArrayList<>();
             List<Long> newStatesByDepth = row.outcome().levels();
             for (int depth = 0; depth < newStatesByDepth.size(); depth++) {
@@ -85,14 +85,14 @@ public final class ExplorePage {
     private static Section operationsByPresetSection(ExploreReport report) {
         // How often each operation ran, added up over all presets.
         Map<String, Long> totals = new TreeMap<>();
-        for (ExplorationResult row : report.rows()) {
+        for (ExplorationResult row : report.searches()) {
             row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum));
         }
-        List<String> presets = report.rows().stream()
+        List<String> presets = report.searches().stream()
                 .map(row -> row.settings().preset().name())
                 .toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
-        for (ExplorationResult row : report.rows()) {
+        for (ExplorationResult row : report.searches()) {
             List<Plots.Cell> cellsOfPreset = new ArrayList<>();
             for (String op : totals.keySet()) {
                 cellsOfPreset.add(operationCell(

@@ -178,7 +178,7 @@ public final class Cleanup {
     // ---- smaller parts of the cleanup, which long random tests also use in the middle of a run
 
     /** Begins a call if the specification accepts its first step, and finishes all calls. Returns whether it began. */
-    public boolean makeCall(Op first) {
+    public boolean tryWholeCall(Op first) {
         return calls.runToEnd(first);
     }
 
