@@ -76,7 +76,7 @@ final class SwapInRuns extends PteRuns {
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         long firstEntry = ptes[at];
         // The new PTE of every page, except for its PFN.
-        long template = k.mapping.swappedIn(mm, va, Ids.pfn(0));
+        long template = k.mapping.swapInPte(mm, va, Ids.pfn(0));
         // If the new PTEs give access to tags, even a page without saved tags needs a hook, which initialises its tags.
         // That rules out the fast loop.
         boolean needsTagInit = setPteInitsTags && PteCodec.exposesTags(template);
@@ -259,7 +259,7 @@ final class SwapInRuns extends PteRuns {
         k.arch.swapSlotRead(slot);
         frames.setData(pfn, swap.data(slot));
         k.arch.swapCacheRead(slot, pfn);
-        long pte = k.mapping.swappedIn(mm, va, pfn);
+        long pte = k.mapping.swapInPte(mm, va, pfn);
         int at = tables.index(mm, va);
         long oldPte = ptes[at];
         frames.setAnonExclusive(pfn, PteCodec.swapExclusive(oldPte));
@@ -283,7 +283,7 @@ final class SwapInRuns extends PteRuns {
     /** Swap-in of a shared slot. The page stays in the swap cache and is not exclusive. */
     private void swapInShared(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
         Readahead.intoCache(k, slot, pfn);
-        long pte = k.mapping.swappedIn(mm, va, pfn);
+        long pte = k.mapping.swapInPte(mm, va, pfn);
         // Take a reference for the new mapping.
         frames.get(pfn);
         k.mapping.swapRestore(slot, pfn);

@@ -79,7 +79,7 @@ public class Age extends KernelPath {
             if (mapsFolio(mm, va, head)) {
                 Rejection rejection = k.guards.canUnmapPte(mm, va);
                 if (rejection == null) {
-                    rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+                    rejection = k.guards.requireNoMlock(mm, va, /* len= */ 1);
                 }
                 if (rejection != null) {
                     return rejection;
@@ -152,7 +152,7 @@ public class Age extends KernelPath {
     private @Nullable Rejection coldGuard(int mm, @VpnNo int va, boolean races) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+            rejection = k.guards.requireNoMlock(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return rejection;

@@ -48,7 +48,7 @@ public class Ptrace extends KernelPath {
             rejection = requireTaggedVma(mm, va);
         }
         if (rejection == null) {
-            rejection = hasTagStorage(k.mms.pte(mm, va));
+            rejection = requireTagStorage(k.mms.pte(mm, va));
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -62,7 +62,7 @@ public class Ptrace extends KernelPath {
      * Requires that the page has <em>tag storage</em>, the memory in which hardware keeps its tags, because ptrace
      * reads that memory directly. Some kernels reserve it for a page only on demand.
      */
-    protected @Nullable Rejection hasTagStorage(long pte) {
+    protected @Nullable Rejection requireTagStorage(long pte) {
         boolean hasStorage = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
         return hasStorage ? null : Rejection.NO_STORAGE;
     }
@@ -77,7 +77,7 @@ public class Ptrace extends KernelPath {
      */
     public long poke(int mm, @VpnNo int va, int granule, int tag) {
         Rejection rejection = requireMapped(mm, va);
-        if (rejection == null && !followsWrite(k.mms.pte(mm, va))) {
+        if (rejection == null && !allowsWrite(k.mms.pte(mm, va))) {
             rejection = Rejection.NOT_ACCESSIBLE;
         }
         if (rejection == null) {
@@ -95,13 +95,13 @@ public class Ptrace extends KernelPath {
     }
 
     /** Whether the PTE is writable, as {@code FOLL_WRITE} requires. */
-    protected boolean followsWrite(long pte) {
+    protected boolean allowsWrite(long pte) {
         return PteCodec.prot(pte).writable();
     }
 
     /** Ends a {@link #poke}: dirties the page ({@code set_page_dirty_lock}) and drops the reference on it. */
     public long finish(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.POKING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.POKING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

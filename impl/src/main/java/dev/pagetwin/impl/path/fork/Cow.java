@@ -167,7 +167,7 @@ public class Cow extends KernelPath {
 
     /** The rest of {@code wp_page_copy}: maps the copy, or fails with EAGAIN if the PTE changed. */
     public long map(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.COPYING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.COPYING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

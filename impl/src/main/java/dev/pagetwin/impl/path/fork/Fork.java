@@ -54,7 +54,7 @@ public class Fork extends KernelPath {
      */
     public void proceed(int mm, int child, int from) {
         @VpnNo int next = k.mms.firstPopulated(mm, from, k.mms.lastVa());
-        while (next != Ids.NO_VPN && !needsCopy(mm, next)) {
+        while (next != Ids.NO_VPN && !copiesPtesAt(mm, next)) {
             next = k.mms.firstPopulated(mm, next + 1, k.mms.lastVa());
         }
         if (next == Ids.NO_VPN) {
@@ -65,7 +65,7 @@ public class Fork extends KernelPath {
     }
 
     /** {@code vma_needs_copy}: whether fork copies the PTEs of the VMA at this address. */
-    protected boolean needsCopy(int mm, @VpnNo int va) {
+    protected boolean copiesPtesAt(int mm, @VpnNo int va) {
         return VmaFlags.copied(k.mms.vma(mm, va));
     }
 
@@ -75,7 +75,7 @@ public class Fork extends KernelPath {
      * @param dupFails whether {@code swap_duplicate} fails; fork then fails with ENOMEM and tears down the child
      */
     public long copyPte(int mm, boolean dupFails) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.FORKING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -92,7 +92,7 @@ public class Fork extends KernelPath {
             return ResultCode.OK;
         }
         // A pinned page cannot be shared, so the step ForkCopy must run instead of this step.
-        if (PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte))) {
+        if (PteCodec.isPresent(pte) && childNeedsOwnPage(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
         if (swapped) {
@@ -128,8 +128,8 @@ public class Fork extends KernelPath {
      * {@code page_needs_cow_for_dma}: whether the child needs its own copy of the page, because the page is exclusive
      * and pinned.
      */
-    protected boolean needsCopy(@PfnNo int pfn) {
-        return k.mapping.staysExclusive(pfn);
+    protected boolean childNeedsOwnPage(@PfnNo int pfn) {
+        return k.mapping.isExclusiveAndPinned(pfn);
     }
 
     /** Ends a fork that has run out of memory, and starts to tear down the child. */
@@ -147,13 +147,13 @@ public class Fork extends KernelPath {
     /** Copies a swap entry and clears its exclusive bit in parent and child. */
     protected void copySwap(int mm, int child, @VpnNo int va, long pte) {
         long shared = PteCodec.swapShared(pte);
-        setParent(mm, va, shared);
+        setParentPte(mm, va, shared);
         k.mms.setPte(child, va, shared);
         k.arch.copyPte(mm, child, va, shared);
     }
 
     /** Writes the parent's non-exclusive swap entry. */
-    protected void setParent(int mm, @VpnNo int va, long shared) {
+    protected void setParentPte(int mm, @VpnNo int va, long shared) {
         k.mms.setPte(mm, va, shared);
     }
 

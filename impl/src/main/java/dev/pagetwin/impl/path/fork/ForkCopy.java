@@ -38,7 +38,7 @@ public class ForkCopy extends Fork {
         }
         @VpnNo int va = k.calls.va(mm);
         long pte = k.mms.pte(mm, va);
-        boolean mapsPinnedPage = PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte));
+        boolean mapsPinnedPage = PteCodec.isPresent(pte) && childNeedsOwnPage(PteCodec.pfn(pte));
         if (!mapsPinnedPage) {
             return ResultCode.rejected(Rejection.NOT_PINNED);
         }

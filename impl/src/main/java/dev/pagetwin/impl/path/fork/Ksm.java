@@ -107,7 +107,7 @@ public class Ksm extends KernelPath {
         }
         long pte = k.mms.pte(mm, va);
         byte vma = k.mms.vma(mm, va);
-        getMerged(to);
+        takeReference(to);
         Prot atMostReadOnly = VmaFlags.prot(vma).min(Prot.RO);
         k.mapping.map(mm, va, PteCodec.present(to, atMostReadOnly, VmaFlags.mte(vma), /* dirty= */ false));
         dropOldMapping(pte);
@@ -155,7 +155,7 @@ public class Ksm extends KernelPath {
     }
 
     /** Takes a reference on the KSM page for the new mapping. */
-    protected void getMerged(@PfnNo int pfn) {
+    protected void takeReference(@PfnNo int pfn) {
         k.frames.get(pfn);
     }
 

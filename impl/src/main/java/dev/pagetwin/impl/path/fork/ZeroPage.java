@@ -127,7 +127,7 @@ public class ZeroPage extends KernelPath {
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }
-        rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+        rejection = k.guards.requireNoMlock(mm, va, /* len= */ 1);
         if (rejection != null) {
             return rejection;
         }
@@ -144,7 +144,7 @@ public class ZeroPage extends KernelPath {
      * in a VMA that has never had an anonymous page ({@code vma_needs_copy}).
      */
     public long skip(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.FORKING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

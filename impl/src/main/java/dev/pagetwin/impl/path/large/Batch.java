@@ -56,7 +56,7 @@ public class Batch extends KernelPath {
      * page, and where the dirty bit changes.
      */
     public long fork(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.FORKING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -65,7 +65,7 @@ public class Batch extends KernelPath {
         long pte = k.mms.pte(mm, va);
         boolean isPresentPte = !k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte);
         // Fork cannot share a pinned page, and must copy it.
-        if (isPresentPte && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
+        if (isPresentPte && k.mapping.isExclusiveAndPinned(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
         int length = countShareable(mm, va, pte);
@@ -82,7 +82,7 @@ public class Batch extends KernelPath {
         if (hasWritablePte(mm, va, length)) {
             k.mms.tables().wrprotectAll(mm, va, length);
         }
-        k.mapping.mapAll(child, va, childPte, length);
+        k.mapping.mapPages(child, va, childPte, length);
         for (int i = 0; i < length; i++) {
             k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.advance(childPte, i));
         }
@@ -95,7 +95,7 @@ public class Batch extends KernelPath {
         int fullLength = batches.batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false);
         int equallyDirtyLength = countEquallyDirty(mm, va, pte, fullLength);
         int length = 0;
-        while (length < equallyDirtyLength && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + length))) {
+        while (length < equallyDirtyLength && !k.mapping.isExclusiveAndPinned(Ids.pfn(PteCodec.pfn(pte) + length))) {
             length++;
         }
         return length;
@@ -143,7 +143,7 @@ public class Batch extends KernelPath {
      * {@code zap_present_folio_ptes}: clears the next batch of the range that is being zapped, and releases its pages.
      */
     public long zap(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.ZAPPING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -172,7 +172,7 @@ public class Batch extends KernelPath {
 
     /** {@code move_ptes}: moves the next batch of an mremap to its destination. */
     public long move(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.MOVING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.MOVING);
         if (rejection == null && k.calls.next(mm) == Ids.NO_VPN) {
             // The mremap is still emptying its destination.
             rejection = Rejection.NO_SUCH_CALL;

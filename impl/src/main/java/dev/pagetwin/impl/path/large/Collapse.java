@@ -96,7 +96,7 @@ public class Collapse extends KernelPath {
      * others must be empty or map the zero page. No source may be locked, and the frames from {@code pfn} must be free.
      */
     private @Nullable Rejection collapseGuard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection rejection = k.guards.alignedRange(mm, va, order);
+        Rejection rejection = k.guards.requireAlignedRange(mm, va, order);
         if (rejection != null) {
             return rejection;
         }
@@ -137,7 +137,7 @@ public class Collapse extends KernelPath {
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         // The swap cache holds one reference for each page.
         int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
-        return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + swapCacheReferences;
+        return busy || k.frames.refcount(pfn) > k.pmd.mappingReferences(pfn) + swapCacheReferences;
     }
 
     // ---- copy
@@ -147,7 +147,7 @@ public class Collapse extends KernelPath {
      * zeroed.
      */
     public long copy(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.COLLAPSING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -192,7 +192,7 @@ public class Collapse extends KernelPath {
 
     /** {@code __collapse_huge_page_copy_succeeded}: maps the new folio, and releases the sources. */
     public long install(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.COLLAPSING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -230,7 +230,7 @@ public class Collapse extends KernelPath {
      * the old PTEs, but the model has never removed them.
      */
     public long abort(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.COLLAPSING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

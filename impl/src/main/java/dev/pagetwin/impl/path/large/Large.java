@@ -21,7 +21,7 @@ public class Large extends KernelPath {
      * with ENOMEM.
      */
     public long fault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection rejection = k.guards.largeFault(mm, va, order, pfn);
+        Rejection rejection = k.guards.canBeginLargeFault(mm, va, order, pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -31,7 +31,7 @@ public class Large extends KernelPath {
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
         // vma_alloc_folio: for a tagged VMA the tags of each page are zeroed with the data.
         k.pages.alloc(pfn, order, /* zero= */ true, mte);
-        k.mapping.mapNewFolio(mm, va, pfn, mte);
+        k.mapping.mapForWriteFault(mm, va, pfn, mte);
         return ResultCode.OK;
     }
 }

@@ -39,7 +39,7 @@ final class LargeLazyFree extends KernelPath {
     long free(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+            rejection = k.guards.requireNoMlock(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -89,7 +89,7 @@ final class LargeLazyFree extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         int dirtyPtes = transferDirtyBits(mm, va, length, pfn);
-        boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
+        boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappingReferences(pfn);
         if (hasExtraReference || k.frames.dirty(pfn)) {
             boolean isPartlyDirty = dirtyPtes > 0 && dirtyPtes < length;
             if (!k.mms.isPmdMapped(mm, va) && isPartlyDirty) {

@@ -194,7 +194,7 @@ public class LargeSwapIn extends KernelPath {
         int firstSlot = slot - indexInFolio;
         // Since the read, the folio may have been removed from the swap cache. That cannot happen with bypass.
         boolean folioHoldsSlot = bypass || k.frames.slot(pfn) == slot;
-        if (folioHoldsSlot && ptesSame(mm, firstVa, firstSlot, pages)) {
+        if (folioHoldsSlot && ptesStillMatchSlots(mm, firstVa, firstSlot, pages)) {
             // Nothing has changed: map the whole folio.
             k.calls.end(mm);
             mapFolio(mm, Ids.vpn(firstVa), Ids.slot(firstSlot), head, bypass, writable);
@@ -215,7 +215,7 @@ public class LargeSwapIn extends KernelPath {
         }
         // The folio is unused and cannot be mapped whole: drop it, and let the fault start again.
         k.calls.end(mm);
-        k.release.dropFromSwapCache(head);
+        k.release.evictCleanFolio(head);
         k.release.put(pfn);
         return ResultCode.failed(Errno.EAGAIN);
     }
@@ -233,7 +233,7 @@ public class LargeSwapIn extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             // The fault must wait if the new PTE would give access to tags that another task is still initialising.
-            long newPte = k.mapping.swappedIn(mm, k.calls.va(mm), Ids.pfn(head + i));
+            long newPte = k.mapping.swapInPte(mm, k.calls.va(mm), Ids.pfn(head + i));
             if (k.mapping.waitsForTags(newPte)) {
                 return Rejection.TAGS_LOCKED;
             }
@@ -246,7 +246,7 @@ public class LargeSwapIn extends KernelPath {
      * lie in one VMA, be swap entries for consecutive slots from {@code firstSlot}, and agree in their exclusive bit.
      * Returns false if the range reaches outside the address space.
      */
-    protected boolean ptesSame(int mm, int firstVa, int firstSlot, int pages) {
+    protected boolean ptesStillMatchSlots(int mm, int firstVa, int firstSlot, int pages) {
         if (firstVa < 0 || firstVa + pages > k.geometry.vas()) {
             return false;
         }
@@ -276,7 +276,7 @@ public class LargeSwapIn extends KernelPath {
             int mm, @VpnNo int firstVa, @SlotNo int firstSlot, @PfnNo int head, boolean bypass, boolean writable) {
         int pages = k.frames.pages(head);
         boolean exclusive = swapIn.isExclusive(k.mms.pte(mm, firstVa), bypass);
-        restore(firstSlot, head);
+        restoreTags(firstSlot, head);
         for (int i = 0; i < pages; i++) {
             @PfnNo int pfn = Ids.pfn(head + i);
             @VpnNo int va = Ids.vpn(firstVa + i);
@@ -286,8 +286,8 @@ public class LargeSwapIn extends KernelPath {
                 k.frames.get(pfn);
             }
             // Some architectures restore tags for each PTE, in this hook. The others have done it before the loop.
-            k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
-            k.mapping.prepareRemap(pfn, exclusive);
+            k.arch.restoreOne(mm, va, k.mapping.swapInPte(mm, va, pfn), slot, pfn);
+            k.mapping.restoreExclusiveFlag(pfn, exclusive);
             swapIn.install(mm, va, slot, pfn, writable);
             k.release.swapFree(slot);
         }
@@ -297,14 +297,14 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /** {@code arch_swap_restore}: restores the tags of the whole folio, given its first slot. */
-    protected void restore(@SlotNo int slot, @PfnNo int head) {
+    protected void restoreTags(@SlotNo int slot, @PfnNo int head) {
         k.mapping.swapRestore(slot, head);
     }
 
     /** {@code swapcache_clear}: releases the slots that {@link #claim} has claimed. */
     private void unclaim(@SlotNo int first, int slots) {
         for (int i = 0; i < slots; i++) {
-            k.release.swapcacheClear(Ids.slot(first + i));
+            k.release.clearHasCache(Ids.slot(first + i));
         }
     }
 }

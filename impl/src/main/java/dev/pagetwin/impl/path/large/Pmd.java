@@ -46,7 +46,7 @@ public class Pmd extends PmdOperations {
         if (order == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        Rejection rejection = k.guards.largeFault(mm, va, order, pfn);
+        Rejection rejection = k.guards.canBeginLargeFault(mm, va, order, pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -143,7 +143,7 @@ public class Pmd extends PmdOperations {
             setExclusive(pfn, pmdPages(), /* value= */ true);
         }
         addRmap(pfn, pmdPages());
-        setPmd(mm, va, pmdPages(), remapped(entry, pfn, k.mms.vma(mm, va)));
+        setPmd(mm, va, pmdPages(), pmdAfterMigration(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
     }
 
@@ -162,7 +162,7 @@ public class Pmd extends PmdOperations {
             return Rejection.NOT_MOVED;
         }
         // The step must wait if the new PMD would give access to tags that another thread is still initialising.
-        boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), k.mms.vma(mm, va)));
+        boolean waits = k.mapping.waitsForTags(pmdAfterMigration(entry, migrationTarget(pfn), k.mms.vma(mm, va)));
         return waits ? Rejection.TAGS_LOCKED : null;
     }
 
@@ -172,7 +172,7 @@ public class Pmd extends PmdOperations {
     }
 
     /** The PMD to install: with the VMA's protection, and writable only if the migration entry was. */
-    protected long remapped(long entry, @PfnNo int pfn, byte vma) {
+    protected long pmdAfterMigration(long entry, @PfnNo int pfn, byte vma) {
         Prot allowedByEntry = PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
         Prot prot = VmaFlags.prot(vma).min(allowedByEntry);
         return PteCodec.present(pfn, prot, VmaFlags.mte(vma), PteCodec.migrationDirty(entry));
@@ -261,6 +261,6 @@ public class Pmd extends PmdOperations {
 
     /** Whether the page that is mapped at the address is exclusive and pinned, so that it must stay mapped there. */
     private boolean mapsPinnedPage(int mm, @VpnNo int va) {
-        return k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)));
+        return k.mapping.isExclusiveAndPinned(PteCodec.pfn(k.mms.pte(mm, va)));
     }
 }

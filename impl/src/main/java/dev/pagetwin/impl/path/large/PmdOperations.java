@@ -108,7 +108,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         k.mms.clearPmd(mm, va);
         if (PteCodec.isPresent(pte)) {
             removeRmap(PteCodec.pfn(pte), pages);
-            k.release.freeSwapCache(PteCodec.pfn(pte));
+            k.release.freeSwapIfUnmapped(PteCodec.pfn(pte));
             k.release.put(PteCodec.pfn(pte));
         } else if (PteCodec.isMigration(pte)) {
             zapMigration(PteCodec.migrationPfn(pte));
@@ -158,7 +158,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         long pte = k.mms.pte(mm, va);
         int pages = k.mms.pages(mm, va);
         if (PteCodec.isPresent(pte)) {
-            if (k.mapping.staysExclusive(PteCodec.pfn(pte))) {
+            if (k.mapping.isExclusiveAndPinned(PteCodec.pfn(pte))) {
                 // A pinned THP cannot be shared. Fork goes on with its PTEs instead.
                 splitPmd(mm, va);
                 return false;
@@ -167,7 +167,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
             clearExclusive(PteCodec.pfn(pte), pages);
             addRmap(PteCodec.pfn(pte), pages);
         }
-        long shared = shared(pte);
+        long shared = asShared(pte);
         k.mms.setPmd(mm, va, shared);
         long childPmd = PteCodec.isPresent(shared) ? PteCodec.mkYoung(shared) : shared;
         k.mms.setPmd(child, va, childPmd);
@@ -183,7 +183,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
     }
 
     /** The PMD or migration entry that parent and child get in a fork: read-only and not exclusive. */
-    protected long shared(long pte) {
+    protected long asShared(long pte) {
         return PteCodec.isPresent(pte) ? PteCodec.wrprotect(pte) : PteCodec.migrationShared(pte);
     }
 
@@ -191,7 +191,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
 
     /** The number of references that the folio's mappings hold: one for each PTE and one for each PMD. */
     @Override
-    public int mappings(@PfnNo int pfn) {
+    public int mappingReferences(@PfnNo int pfn) {
         int tailPages = k.frames.pages(pfn) - 1;
         int mapcountSum = k.frames.folioMapcount(pfn);
         if (tailPages == 0) {

@@ -35,7 +35,7 @@ public class ReplaceFolio extends KernelPath {
 
     /** Requires all that a large fault does, except that the range must be populated. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection rejection = k.guards.largeFault(mm, va, order, Ids.NO_PFN);
+        Rejection rejection = k.guards.canBeginLargeFault(mm, va, order, Ids.NO_PFN);
         if (rejection != Rejection.POPULATED) {
             return rejection == null ? Rejection.NOT_PRESENT : rejection;
         }

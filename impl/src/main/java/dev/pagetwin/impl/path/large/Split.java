@@ -65,7 +65,7 @@ public class Split extends KernelPath {
         // The first new folio keeps the old head page, with its flags and its slot. Set up the other new folios.
         for (int offset = pagesPerNewFolio; offset < oldPages; offset += pagesPerNewFolio) {
             @PfnNo int newHead = Ids.pfn(head + offset);
-            splitTail(newHead, head);
+            copyFlagsToNewHead(newHead, head);
             if (inSwapCache) {
                 // The pages of a folio have consecutive swap slots.
                 k.frames.setSlot(newHead, Ids.slot(firstSlot + offset));
@@ -109,7 +109,7 @@ public class Split extends KernelPath {
      * Copies the folio's flags from the old {@code head} to {@code tail}, a former tail page that now heads a new
      * folio. {@code PG_mte_tagged} is not copied, because each page has its own.
      */
-    protected void splitTail(@PfnNo int tail, @PfnNo int head) {
+    protected void copyFlagsToNewHead(@PfnNo int tail, @PfnNo int head) {
         k.frames.setLock(tail, k.frames.lock(head));
         k.frames.setDirty(tail, k.frames.dirty(head));
         k.frames.setLazyFree(tail, k.frames.lazyFree(head));

@@ -28,7 +28,7 @@ public class WritableSwapIn extends KernelPath {
         if (large) {
             return largeSwapIn.finishFault(mm, /* writable= */ true);
         }
-        boolean slotFreed = k.guards.inCall(mm, CallKind.INSTALLING) == null;
+        boolean slotFreed = k.guards.requireCall(mm, CallKind.INSTALLING) == null;
         return slotFreed
                 ? swapInFree.finishFault(mm, /* writable= */ true)
                 : swapIn.finishFault(mm, /* writable= */ true);

@@ -58,7 +58,7 @@ public class Migrate extends KernelPath {
 
     /** Requires a folio that migration has isolated and locked. */
     private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
-        return k.guards.isolated(pfn, FolioLock.MIGRATION);
+        return k.guards.requireIsolatedBy(pfn, FolioLock.MIGRATION);
     }
 
     /** Requires an isolated folio that has a destination, and that {@link #move} has not committed. */
@@ -385,7 +385,7 @@ public class Migrate extends KernelPath {
 
     /** Unlocks the destination and drops its only reference, which frees it. */
     protected void putDestination(@PfnNo int to) {
-        k.release.unlock(to);
+        k.release.unlockAndPut(to);
     }
 
     // ---- remap
@@ -402,9 +402,9 @@ public class Migrate extends KernelPath {
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
         // A shmem page is never exclusive.
-        boolean becomesExclusive = exclusive(entry) && !k.cache.holds(pfn);
-        k.mapping.prepareRemap(pfn, becomesExclusive);
-        k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
+        boolean becomesExclusive = wasExclusive(entry) && !k.cache.holds(pfn);
+        k.mapping.restoreExclusiveFlag(pfn, becomesExclusive);
+        k.mapping.map(mm, va, pteAfterMigration(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
     }
 
@@ -429,7 +429,7 @@ public class Migrate extends KernelPath {
             return Rejection.NOT_MOVED;
         }
         // The step must wait if the new PTE would give access to tags that another thread is still initialising.
-        long newPte = remapped(entry, migrationTarget(pfn), vma);
+        long newPte = pteAfterMigration(entry, migrationTarget(pfn), vma);
         return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
@@ -442,7 +442,7 @@ public class Migrate extends KernelPath {
      * The PTE that replaces the migration entry. It has the VMA's protection, but in a private VMA it is writable only
      * if the migration entry was.
      */
-    protected long remapped(long entry, @PfnNo int pfn, byte vma) {
+    protected long pteAfterMigration(long entry, @PfnNo int pfn, byte vma) {
         // A shared mapping has no copy-on-write, so only its VMA limits it.
         Prot limit = VmaFlags.shared(vma) ? Prot.RW : maxProt(entry);
         Prot prot = VmaFlags.prot(vma).min(limit);
@@ -460,7 +460,7 @@ public class Migrate extends KernelPath {
     }
 
     /** Whether the migration entry records that its page had {@code PageAnonExclusive}. */
-    protected boolean exclusive(long entry) {
+    protected boolean wasExclusive(long entry) {
         return PteCodec.migrationExclusive(entry);
     }
 
@@ -487,9 +487,9 @@ public class Migrate extends KernelPath {
         @PfnNo int destination = k.frames.migrationTo(source);
         k.frames.setMigrationTo(source, Ids.NO_PFN, /* moved= */ false);
         // This frees a moved source, unless it has other users.
-        k.release.unlock(source);
+        k.release.unlockAndPut(source);
         if (destination != Ids.NO_PFN) {
-            k.release.unlock(destination);
+            k.release.unlockAndPut(destination);
         }
         return ResultCode.OK;
     }

@@ -29,7 +29,7 @@ public class MigrateAlloc extends KernelPath {
     }
 
     private @Nullable Rejection guard(@PfnNo int pfn, @PfnNo int to) {
-        Rejection rejection = k.guards.isolated(pfn, FolioLock.MIGRATION);
+        Rejection rejection = k.guards.requireIsolatedBy(pfn, FolioLock.MIGRATION);
         if (rejection != null) {
             return rejection;
         }

@@ -31,8 +31,8 @@ public class SoftOffline extends KernelPath {
         // Forget the migration.
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
         // unlock also drops the reference that migration held. That frees the old frame.
-        k.release.unlock(pfn);
-        k.release.unlock(destination);
+        k.release.unlockAndPut(pfn);
+        k.release.unlockAndPut(destination);
         takeOffBuddy(pfn);
         return ResultCode.OK;
     }

@@ -55,7 +55,7 @@ public final class Guards {
     }
 
     /** Requires an address space with a call of this kind in progress. */
-    public @Nullable Rejection inCall(int mm, CallKind kind) {
+    public @Nullable Rejection requireCall(int mm, CallKind kind) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -83,7 +83,7 @@ public final class Guards {
      * Requires a folio that {@code owner}, such as reclaim or migration, has <em>isolated</em>. Here that means that
      * the owner holds the folio lock.
      */
-    public @Nullable Rejection isolated(@PfnNo int pfn, FolioLock owner) {
+    public @Nullable Rejection requireIsolatedBy(@PfnNo int pfn, FolioLock owner) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
@@ -91,7 +91,7 @@ public final class Guards {
     }
 
     /** Whether a range is not empty and ends within the address space. */
-    public boolean inRange(@VpnNo int va, int len) {
+    public boolean fitsInAddressSpace(@VpnNo int va, int len) {
         // vas() is the number of pages in an address space.
         return len >= 1 && len <= k.geometry.vas() - va;
     }
@@ -102,7 +102,7 @@ public final class Guards {
         if (rejection != null) {
             return rejection;
         }
-        if (!inRange(va, len)) {
+        if (!fitsInAddressSpace(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
         int checked = 0;
@@ -121,7 +121,7 @@ public final class Guards {
      * Requires {@link #canBeginRangeCall} for the {@code 1 << order} pages from {@code va}. The range must also be
      * aligned to its size, and lie in one private VMA. Pages count as one VMA if their VMA flags are equal.
      */
-    public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
+    public @Nullable Rejection requireAlignedRange(int mm, @VpnNo int va, int order) {
         int pages = 1 << order;
         Rejection rejection = canBeginRangeCall(mm, va, pages);
         if (rejection != null) {
@@ -142,7 +142,7 @@ public final class Guards {
     }
 
     /** Requires that no VMA in the range has {@code VM_LOCKED}. */
-    public @Nullable Rejection notMlocked(int mm, @VpnNo int va, int len) {
+    public @Nullable Rejection requireNoMlock(int mm, @VpnNo int va, int len) {
         for (int i = 0; i < len; i++) {
             if (VmaFlags.locked(k.mms.vma(mm, Ids.vpn(va + i)))) {
                 return Rejection.MLOCKED;
@@ -152,11 +152,11 @@ public final class Guards {
     }
 
     /**
-     * The preconditions of a fault that maps a new large folio: a writable {@link #alignedRange} whose PTEs are all
+     * The preconditions of a fault that maps a new large folio: a writable {@link #requireAlignedRange} whose PTEs are all
      * empty, and free frames from {@code pfn}.
      */
-    public @Nullable Rejection largeFault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection rejection = alignedRange(mm, va, order);
+    public @Nullable Rejection canBeginLargeFault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
+        Rejection rejection = requireAlignedRange(mm, va, order);
         if (rejection != null) {
             return rejection;
         }
@@ -178,7 +178,7 @@ public final class Guards {
         if (rejection != null) {
             return rejection;
         }
-        if (!inRange(va, len)) {
+        if (!fitsInAddressSpace(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
         // The range is unmapped if its first page is, and all len pages have the same VMA flags as the first.
@@ -187,7 +187,7 @@ public final class Guards {
     }
 
     /** Whether a range of offsets is not empty and ends within the shmem file. */
-    public boolean inFile(int off, int len) {
+    public boolean fitsInFile(int off, int len) {
         // offsets() is the number of pages in the model's one shmem file.
         return len >= 1 && len <= k.geometry.offsets() - off;
     }
@@ -247,7 +247,7 @@ public final class Guards {
     }
 
     /** Requires aligned, free slots for a folio, or {@link Ids#NO_SLOT} for an allocation failure. */
-    public @Nullable Rejection slotsAreFree(@SlotNo int slot, int order) {
+    public @Nullable Rejection requireFreeSlots(@SlotNo int slot, int order) {
         if (slot == Ids.NO_SLOT) {
             return null;
         }
@@ -264,7 +264,7 @@ public final class Guards {
     }
 
     /**
-     * {@code get_swap_pages}: requires {@link #slotsAreFree}, on a swap device that is on. Linux fills the devices in
+     * {@code get_swap_pages}: requires {@link #requireFreeSlots}, on a swap device that is on. Linux fills the devices in
      * order of priority, so no device of higher priority may have room for the folio.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
@@ -275,7 +275,7 @@ public final class Guards {
         if (!swapIsOn) {
             return Rejection.SWAP_NOT_ON;
         }
-        Rejection rejection = slotsAreFree(slot, order);
+        Rejection rejection = requireFreeSlots(slot, order);
         if (rejection != null) {
             return rejection;
         }
@@ -299,7 +299,7 @@ public final class Guards {
     /** Whether the device has an aligned group of {@code 1 << order} free slots. */
     private boolean deviceHasRoom(int device, int order) {
         for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
-            boolean areFree = slotsAreFree(k.geometry.slot(device, i), order) == null;
+            boolean areFree = requireFreeSlots(k.geometry.slot(device, i), order) == null;
             if (areFree) {
                 return true;
             }
@@ -308,7 +308,7 @@ public final class Guards {
     }
 
     /** Requires an unlocked swap cache page that is not under writeback. */
-    public @Nullable Rejection cachedAndIdle(@PfnNo int pfn) {
+    public @Nullable Rejection requireCachedAndIdle(@PfnNo int pfn) {
         if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }

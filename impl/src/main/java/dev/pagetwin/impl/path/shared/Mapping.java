@@ -40,11 +40,11 @@ public class Mapping extends KernelPath {
     /** Returns the PTE as fault-on-access if it exposes tags but its page has no tag storage, or else unchanged. */
     public long withStorageCheck(long pte) {
         boolean lacksStorage = PteCodec.exposesTags(pte) && !k.storage.hasStorage(PteCodec.pfn(pte));
-        return lacksStorage ? waiting(pte) : pte;
+        return lacksStorage ? asFaultOnAccess(pte) : pte;
     }
 
     /** The fault-on-access form of the PTE ({@code PAGE_FAULT_ON_ACCESS}), which waits for tag storage. */
-    protected long waiting(long pte) {
+    protected long asFaultOnAccess(long pte) {
         return PteCodec.waiting(pte);
     }
 
@@ -66,11 +66,11 @@ public class Mapping extends KernelPath {
     }
 
     /** Maps all pages of a new, exclusive folio ({@code set_ptes}). {@code pte} is the PTE of the first page. */
-    public void mapNew(int mm, @VpnNo int va, long pte, int pages) {
+    public void mapNewPages(int mm, @VpnNo int va, long pte, int pages) {
         for (int i = 0; i < pages; i++) {
             k.frames.setAnonExclusive(Ids.pfn(PteCodec.pfn(pte) + i), true);
         }
-        mapAll(mm, va, pte, pages);
+        mapPages(mm, va, pte, pages);
     }
 
     /**
@@ -78,7 +78,7 @@ public class Mapping extends KernelPath {
      *
      * @param mte whether the PTEs get the tagged memory attribute
      */
-    public void mapNewFolio(int mm, @VpnNo int va, @PfnNo int head, boolean mte) {
+    public void mapForWriteFault(int mm, @VpnNo int va, @PfnNo int head, boolean mte) {
         int pages = k.frames.pages(head);
         long pte = PteCodec.present(head, Prot.RW, mte, /* dirty= */ true);
         // Each PTE needs a reference. The allocation has provided the first, so take one for each further page.
@@ -88,7 +88,7 @@ public class Mapping extends KernelPath {
         if (pages == 1) {
             mapNew(mm, va, pte);
         } else {
-            mapNew(mm, va, pte, pages);
+            mapNewPages(mm, va, pte, pages);
         }
     }
 
@@ -96,7 +96,7 @@ public class Mapping extends KernelPath {
      * Maps consecutive pages at empty PTEs. {@code pte} is the PTE of the first page. The caller must hold one
      * reference for each page, and hands them over to the PTEs.
      */
-    public void mapAll(int mm, @VpnNo int va, long pte, int pages) {
+    public void mapPages(int mm, @VpnNo int va, long pte, int pages) {
         long firstPte = withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
             long pagePte = PteCodec.advance(firstPte, /* frames= */ i);
@@ -107,7 +107,7 @@ public class Mapping extends KernelPath {
     }
 
     /** {@code RMAP_EXCLUSIVE}: before a page is mapped again, gives it {@code PageAnonExclusive} if it had that. */
-    public void prepareRemap(@PfnNo int pfn, boolean exclusive) {
+    public void restoreExclusiveFlag(@PfnNo int pfn, boolean exclusive) {
         if (exclusive) {
             k.frames.setAnonExclusive(pfn, true);
         }
@@ -118,7 +118,7 @@ public class Mapping extends KernelPath {
      * Returns false if a pin prevents it.
      */
     public boolean tryShare(@PfnNo int pfn) {
-        if (staysExclusive(pfn)) {
+        if (isExclusiveAndPinned(pfn)) {
             return false;
         }
         k.frames.setAnonExclusive(pfn, false);
@@ -126,7 +126,7 @@ public class Mapping extends KernelPath {
     }
 
     /** Whether the page has {@code PageAnonExclusive} and a pin. Such a page can be neither shared nor unmapped. */
-    public boolean staysExclusive(@PfnNo int pfn) {
+    public boolean isExclusiveAndPinned(@PfnNo int pfn) {
         return k.frames.anonExclusive(pfn) && maybePinned(pfn);
     }
 
@@ -136,7 +136,7 @@ public class Mapping extends KernelPath {
     }
 
     /** Builds the PTE for a swap-in. It has the VMA's protection, but is never writable: a write must fault again. */
-    public long swappedIn(int mm, @VpnNo int va, @PfnNo int pfn) {
+    public long swapInPte(int mm, @VpnNo int va, @PfnNo int pfn) {
         byte vma = k.mms.vma(mm, va);
         return PteCodec.present(pfn, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false);
     }

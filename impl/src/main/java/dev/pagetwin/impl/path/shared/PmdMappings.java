@@ -37,5 +37,5 @@ public interface PmdMappings {
     boolean copy(int mm, int child, @VpnNo int va);
 
     /** How many references the mappings of a folio hold ({@code folio_mapcount}): one for each PTE and each PMD. */
-    int mappings(@PfnNo int pfn);
+    int mappingReferences(@PfnNo int pfn);
 }

@@ -18,7 +18,7 @@ import dev.pagetwin.spec.id.VpnNo;
  * is above 0, or while the slot has the flag {@code SWAP_HAS_CACHE}.
  *
  * <p>For example, the last process that maps a page in the swap cache exits. {@link #unmap} removes the mapping. No
- * swap entry refers to the slot, so {@link #freeSwapCache} takes the page out of the swap cache, which releases the
+ * swap entry refers to the slot, so {@link #freeSwapIfUnmapped} takes the page out of the swap cache, which releases the
  * slot and drops the cache's reference. {@link #put} then drops the PTE's reference, and frees the page.
  */
 public class Release extends KernelPath {
@@ -29,7 +29,7 @@ public class Release extends KernelPath {
     // ---- pages
 
     /** Unlocks a folio and drops a reference. Reclaim and migration have taken both when they isolated the folio. */
-    public void unlock(@PfnNo int pfn) {
+    public void unlockAndPut(@PfnNo int pfn) {
         k.frames.setLock(pfn, FolioLock.NONE);
         put(pfn);
     }
@@ -51,7 +51,7 @@ public class Release extends KernelPath {
     /** Drops a mapping and its reference. After the last mapping, the page also leaves the swap cache if it can. */
     public void unmap(@PfnNo int pfn) {
         k.frames.removeRmap(pfn);
-        freeSwapCache(pfn);
+        freeSwapIfUnmapped(pfn);
         put(pfn);
     }
 
@@ -75,14 +75,14 @@ public class Release extends KernelPath {
     }
 
     /** {@code put_swap_folio}, {@code swapcache_clear}: clears {@code SWAP_HAS_CACHE} and frees the slot if unused. */
-    public void swapcacheClear(@SlotNo int slot) {
+    public void clearHasCache(@SlotNo int slot) {
         k.swap.clearHasCache(slot);
         freeIfUnused(slot);
     }
 
     private void freeIfUnused(@SlotNo int slot) {
         if (k.swap.count(slot) == 0 && !k.swap.hasCache(slot)) {
-            freeSwapSlot(slot);
+            freeSlotNowOrLater(slot);
         }
     }
 
@@ -91,22 +91,22 @@ public class Release extends KernelPath {
      * Despite its name, that is not the swap cache: it holds no pages. Frees the slot at once instead if the slot cache
      * is disabled, or if a swapoff is running.
      */
-    protected void freeSwapSlot(@SlotNo int slot) {
+    protected void freeSlotNowOrLater(@SlotNo int slot) {
         if (k.tuning.slotCache() && !k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             k.swap.setInSlotCache(slot);
         } else {
-            swapRangeFree(slot);
+            freeSlotNow(slot);
         }
     }
 
     /** {@code swap_range_free}: frees the saved tags, then the slot. */
-    public void swapRangeFree(@SlotNo int slot) {
-        invalidate(slot);
+    public void freeSlotNow(@SlotNo int slot) {
+        freeSavedTags(slot);
         k.swap.setFree(slot);
     }
 
     /** {@code arch_swap_invalidate_page}: lets the architecture free the memory tags that it has saved for the slot. */
-    protected void invalidate(@SlotNo int slot) {
+    protected void freeSavedTags(@SlotNo int slot) {
         k.arch.swapInvalidatePage(slot);
     }
 
@@ -134,12 +134,12 @@ public class Release extends KernelPath {
         @SlotNo int slot = k.frames.slot(head);
         int pages = k.frames.pages(pfn);
         // As in put_swap_folio: if no slot of a large folio has a swap entry, all its slots are freed at once.
-        boolean freesAtOnce = pages > 1 && !swapped(pfn);
+        boolean freesAtOnce = pages > 1 && !anySlotHasUsers(pfn);
         k.frames.setSlot(pfn, Ids.NO_SLOT);
         for (int i = 0; i < pages; i++) {
             k.swap.deleteCache(Ids.slot(slot + i), Ids.pfn(head + i));
             if (freesAtOnce) {
-                swapRangeFree(Ids.slot(slot + i));
+                freeSlotNow(Ids.slot(slot + i));
             } else {
                 freeIfUnused(Ids.slot(slot + i));
             }
@@ -153,7 +153,7 @@ public class Release extends KernelPath {
      * The last step of a swap-out: calls an arch hook, and then {@link #deleteFromSwapCache}. The folio is clean, and
      * swap entries keep its slots in use. Afterwards the slots hold the only copy of the data.
      */
-    public void dropFromSwapCache(@PfnNo int head) {
+    public void evictCleanFolio(@PfnNo int head) {
         // This hook is the architecture's last chance to save the folio's tags. The calls around it permit it to
         // allocate memory. FailNth.NEVER means that no allocation failure is injected.
         k.tagAccess.beginAllocations(FailNth.NEVER);
@@ -167,11 +167,11 @@ public class Release extends KernelPath {
      * count 0.
      */
     public boolean canFreeSwap(@PfnNo int pfn) {
-        return k.frames.inSwapCache(pfn) && !k.frames.locked(pfn) && !k.frames.writeback(pfn) && !swapped(pfn);
+        return k.frames.inSwapCache(pfn) && !k.frames.locked(pfn) && !k.frames.writeback(pfn) && !anySlotHasUsers(pfn);
     }
 
     /** {@code folio_swapped}: whether any slot of a swap cache folio has a non-zero swap count. */
-    public boolean swapped(@PfnNo int pfn) {
+    public boolean anySlotHasUsers(@PfnNo int pfn) {
         @SlotNo int slot = k.frames.slot(k.frames.head(pfn));
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             if (hasUsers(Ids.slot(slot + i))) {
@@ -196,7 +196,7 @@ public class Release extends KernelPath {
     }
 
     /** {@code free_swap_cache}: an unmapped page leaves the swap cache if it can. */
-    public void freeSwapCache(@PfnNo int pfn) {
+    public void freeSwapIfUnmapped(@PfnNo int pfn) {
         if (k.frames.folioMapcount(pfn) == 0 && canFreeSwap(pfn)) {
             freeSwap(pfn);
         }

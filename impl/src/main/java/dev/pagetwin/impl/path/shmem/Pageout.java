@@ -89,7 +89,7 @@ public class Pageout extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         rejection = requireIsolated(pfn);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+            rejection = k.guards.requireNoMlock(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -123,7 +123,7 @@ public class Pageout extends KernelPath {
             k.cache.delete(k.cache.offset(pfn));
             k.release.put(pfn);
         }
-        k.release.unlock(pfn);
+        k.release.unlockAndPut(pfn);
         return isUnused ? ResultCode.OK : ResultCode.failed(Errno.EBUSY);
     }
 
@@ -140,7 +140,7 @@ public class Pageout extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         if (slot == Ids.NO_SLOT) {
-            k.release.unlock(pfn);
+            k.release.unlockAndPut(pfn);
             return ResultCode.failed(Errno.ENOSPC);
         }
         int fileOffset = k.cache.offset(pfn);
@@ -150,7 +150,7 @@ public class Pageout extends KernelPath {
         boolean saved = k.arch.shmemWritepage(fileOffset, slot, pfn);
         k.tagAccess.endAllocations();
         if (!saved) {
-            k.release.unlock(pfn);
+            k.release.unlockAndPut(pfn);
             return ResultCode.failed(Errno.ENOMEM);
         }
         addToSwapCache(pfn, slot);
@@ -211,12 +211,12 @@ public class Pageout extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.release.unlock(pfn);
+        k.release.unlockAndPut(pfn);
         return ResultCode.OK;
     }
 
     /** Requires a page that {@link #isolate} has locked. */
     private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
-        return k.guards.isolated(pfn, FolioLock.PAGEOUT);
+        return k.guards.requireIsolatedBy(pfn, FolioLock.PAGEOUT);
     }
 }

@@ -66,7 +66,7 @@ public class Shmem extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (!k.guards.inFile(off, len)) {
+        if (!k.guards.fitsInFile(off, len)) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
         for (int i = 0; i < len; i++) {

@@ -21,6 +21,6 @@ public class FlushSlot extends KernelPath {
     }
 
     protected void free(@SlotNo int slot) {
-        k.release.swapRangeFree(slot);
+        k.release.freeSlotNow(slot);
     }
 }

@@ -16,7 +16,7 @@ public class FreeSwap extends KernelPath {
 
     public long freeSwap(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = k.guards.cachedAndIdle(pfn);
+        Rejection rejection = k.guards.requireCachedAndIdle(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

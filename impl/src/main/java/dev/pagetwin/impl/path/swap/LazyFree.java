@@ -51,7 +51,7 @@ public class LazyFree extends KernelPath {
     public long mark(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
+            rejection = k.guards.requireNoMlock(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -218,13 +218,13 @@ public class LazyFree extends KernelPath {
             return Rejection.FOLIO_LOCKED;
         }
         boolean marked = k.frames.lazyFree(pfn);
-        return marked ? k.guards.notMlocked(mm, va, /* len= */ 1) : Rejection.NOT_LAZY_FREE;
+        return marked ? k.guards.requireNoMlock(mm, va, /* len= */ 1) : Rejection.NOT_LAZY_FREE;
     }
 
     /** Whether the page has references other than its PTEs. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
-        return busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
+        return busy || k.frames.refcount(pfn) != k.pmd.mappingReferences(pfn);
     }
 
     /** Whether a data or tag store dirtied the page after {@code MADV_FREE}. */

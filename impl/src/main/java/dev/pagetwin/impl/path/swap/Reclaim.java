@@ -128,7 +128,7 @@ public class Reclaim extends KernelPath {
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         // The folio must be in the swap cache, unlocked, and not under writeback.
-        Rejection rejection = k.guards.cachedAndIdle(pfn);
+        Rejection rejection = k.guards.requireCachedAndIdle(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -143,7 +143,7 @@ public class Reclaim extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.release.unlock(pfn);
+        k.release.unlockAndPut(pfn);
         return ResultCode.OK;
     }
 
@@ -154,7 +154,7 @@ public class Reclaim extends KernelPath {
     }
 
     private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
-        return k.guards.isolated(pfn, FolioLock.RECLAIM);
+        return k.guards.requireIsolatedBy(pfn, FolioLock.RECLAIM);
     }
 
     // ---- unmap
@@ -249,7 +249,7 @@ public class Reclaim extends KernelPath {
 
     /** Requires a VMA without {@code VM_LOCKED}. */
     protected @Nullable Rejection notMlocked(int mm, @VpnNo int va) {
-        return k.guards.notMlocked(mm, va, /* len= */ 1);
+        return k.guards.requireNoMlock(mm, va, /* len= */ 1);
     }
 
     /** Undoes {@code swap_duplicate} after saving tags failed. */
@@ -308,7 +308,7 @@ public class Reclaim extends KernelPath {
         if (!saved) {
             // Keep the folio dirty, since it was not written.
             k.frames.setDirty(pfn, true);
-            k.release.unlock(pfn);
+            k.release.unlockAndPut(pfn);
             return ResultCode.failed(Errno.ENOMEM);
         }
         // As in folio_clear_dirty_for_io, the folio is clean from the start of the write.
@@ -319,7 +319,7 @@ public class Reclaim extends KernelPath {
         // An asynchronous write goes on after this step, with the folio unlocked.
         if (!k.tuning.syncDevice()) {
             k.frames.setWriteback(pfn, true);
-            k.release.unlock(pfn);
+            k.release.unlockAndPut(pfn);
         }
         return ResultCode.OK;
     }
@@ -367,7 +367,7 @@ public class Reclaim extends KernelPath {
 
     /** Whether the folio is in the swap cache, and the swap count of each of its slots is 0. */
     protected boolean hasNoSwapEntries(@PfnNo int pfn) {
-        return k.frames.inSwapCache(pfn) && !k.release.swapped(pfn);
+        return k.frames.inSwapCache(pfn) && !k.release.anySlotHasUsers(pfn);
     }
 
     /** {@code folio_end_writeback}: an asynchronous write completes. A folio that was dirtied meanwhile stays dirty. */
@@ -408,7 +408,7 @@ public class Reclaim extends KernelPath {
             return ResultCode.rejected(Rejection.DIRTY);
         }
         if (hasExtraReference(pfn, busy)) {
-            k.release.unlock(pfn);
+            k.release.unlockAndPut(pfn);
             return ResultCode.failed(Errno.EBUSY);
         }
         removeMapping(pfn);
@@ -435,7 +435,7 @@ public class Reclaim extends KernelPath {
      * The slots then hold the only copy of the data.
      */
     protected void removeMapping(@PfnNo int pfn) {
-        k.release.dropFromSwapCache(pfn);
-        k.release.unlock(pfn);
+        k.release.evictCleanFolio(pfn);
+        k.release.unlockAndPut(pfn);
     }
 }

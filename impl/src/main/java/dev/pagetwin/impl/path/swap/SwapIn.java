@@ -147,7 +147,7 @@ public class SwapIn extends KernelPath {
 
     /** Requires a swap-in fault in progress that has no page yet. */
     public @Nullable Rejection requireFaultWithoutPage(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
             return rejection;
         }
@@ -186,7 +186,7 @@ public class SwapIn extends KernelPath {
             return ResultCode.rejected(Rejection.LARGE);
         }
         @VpnNo int va = k.calls.va(mm);
-        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        long newPte = k.mapping.swapInPte(mm, va, pfn);
         // The fault must wait if its PTE would give access to tags that another task is still initialising.
         if (k.mapping.waitsForTags(newPte)) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
@@ -201,7 +201,7 @@ public class SwapIn extends KernelPath {
         }
         boolean isExclusive = isExclusive(k.mms.pte(mm, va), bypass);
         // Set PageAnonExclusive again if the page is exclusive.
-        k.mapping.prepareRemap(pfn, isExclusive);
+        k.mapping.restoreExclusiveFlag(pfn, isExclusive);
         mapPage(mm, va, slot, pfn, bypass, allowWrite);
         return ResultCode.OK;
     }
@@ -218,7 +218,7 @@ public class SwapIn extends KernelPath {
      * Requires a swap-in fault in a private VMA. The fault must have found or read its page, which must be unlocked.
      */
     public @Nullable Rejection canMap(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
             return rejection;
         }
@@ -253,7 +253,7 @@ public class SwapIn extends KernelPath {
     protected void mapPage(
             int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean allowWrite) {
         restore(slot, pfn, bypass);
-        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        long newPte = k.mapping.swapInPte(mm, va, pfn);
         // Some architectures restore the tags of the whole folio in the call above. Others use this hook for each PTE.
         k.arch.restoreOne(mm, va, newPte, slot, pfn);
         install(mm, va, slot, pfn, allowWrite);
@@ -288,7 +288,7 @@ public class SwapIn extends KernelPath {
      */
     public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean allowWrite) {
         // The PTE starts with at most read access.
-        long pte = k.mapping.swappedIn(mm, va, pfn);
+        long pte = k.mapping.swapInPte(mm, va, pfn);
         if (allowWrite && mayWrite(pfn)) {
             Prot vmaProt = VmaFlags.prot(k.mms.vma(mm, va));
             pte = PteCodec.present(pfn, vmaProt, PteCodec.isTagged(pte), /* dirty= */ false);
@@ -304,7 +304,7 @@ public class SwapIn extends KernelPath {
 
     /** {@code swapcache_clear}: releases the slot that a bypass has claimed. */
     protected void unclaim(@SlotNo int slot) {
-        k.release.swapcacheClear(slot);
+        k.release.clearHasCache(slot);
     }
 
     // ---- retry

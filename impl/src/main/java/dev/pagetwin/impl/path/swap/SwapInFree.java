@@ -43,7 +43,7 @@ public class SwapInFree extends KernelPath {
         @PfnNo int pfn = k.calls.page(mm);
         // Some architectures restore the tags in the first of these hooks, and others in the second.
         swapIn.restore(slot, pfn, /* bypass= */ false);
-        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        long newPte = k.mapping.swapInPte(mm, va, pfn);
         k.arch.restoreOne(mm, va, newPte, slot, pfn);
         k.release.swapFree(slot);
         k.release.freeSwap(pfn);
@@ -91,7 +91,7 @@ public class SwapInFree extends KernelPath {
      * @param writable whether the PTE gets write access, if the VMA permits that
      */
     public long finishFault(int mm, boolean writable) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.INSTALLING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.INSTALLING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -103,7 +103,7 @@ public class SwapInFree extends KernelPath {
         // Linux.
         k.mms.setPte(mm, va, k.swap.entry(slot, /* exclusive= */ true));
         // Set PageAnonExclusive again.
-        k.mapping.prepareRemap(pfn, /* exclusive= */ true);
+        k.mapping.restoreExclusiveFlag(pfn, /* exclusive= */ true);
         swapIn.install(mm, va, slot, pfn, writable);
         return ResultCode.OK;
     }

@@ -45,7 +45,7 @@ public class Swapoff extends KernelPath {
             for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.anyInSlotCache(device); i++) {
                 @SlotNo int slot = k.geometry.slot(device, i);
                 if (k.swap.inSlotCache(slot)) {
-                    k.release.swapRangeFree(slot);
+                    k.release.freeSlotNow(slot);
                 }
             }
         }

@@ -68,7 +68,7 @@ public class Unuse extends KernelPath {
             return Rejection.UNDER_WRITEBACK;
         }
         // Another thread may still be initialising the tags to which the new PTE would give access.
-        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        long newPte = k.mapping.swapInPte(mm, va, pfn);
         return k.mapping.waitsForTags(newPte) ? Rejection.TAGS_LOCKED : null;
     }
 
@@ -77,12 +77,12 @@ public class Unuse extends KernelPath {
         // Take a reference for the new PTE.
         k.frames.get(pfn);
         boolean exclusive = PteCodec.swapExclusive(k.mms.pte(mm, va));
-        long newPte = k.mapping.swappedIn(mm, va, pfn);
+        long newPte = k.mapping.swapInPte(mm, va, pfn);
         // Some architectures restore the tags in the first of these hooks, and others in the second.
         restore(newPte, slot, pfn);
         k.arch.restoreOne(mm, va, newPte, slot, pfn);
         // Set PageAnonExclusive again if the swap entry has recorded it.
-        k.mapping.prepareRemap(pfn, exclusive);
+        k.mapping.restoreExclusiveFlag(pfn, exclusive);
         k.mapping.map(mm, va, newPte);
         swapFree(slot);
     }

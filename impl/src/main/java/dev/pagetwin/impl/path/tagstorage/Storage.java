@@ -146,7 +146,7 @@ public class Storage extends KernelPath {
 
     /** {@code cma_alloc_range}: takes the folio's next block. Taking the last block completes the reservation. */
     public long claim(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.RESERVING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -170,7 +170,7 @@ public class Storage extends KernelPath {
         k.storage.finishReservation(pfn);
         boolean isNewFolio = k.calls.allocating(mm);
         if (isNewFolio) {
-            k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
+            k.mapping.mapForWriteFault(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
             // Drop the reference that reserve() took.
             k.release.put(pfn);
@@ -187,7 +187,7 @@ public class Storage extends KernelPath {
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
     public long fail(int mm, int why) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.RESERVING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

@@ -57,7 +57,7 @@ public class TaggedAlloc extends KernelPath {
     /** Checks the preconditions of {@link #large}. Returns the reason to reject the fault, or null if it may run. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         // Require an aligned, writable range with empty PTEs. NO_PFN skips the test of the frames, which follows below.
-        Rejection rejection = k.guards.largeFault(mm, va, order, Ids.NO_PFN);
+        Rejection rejection = k.guards.canBeginLargeFault(mm, va, order, Ids.NO_PFN);
         if (rejection != null) {
             return rejection;
         }

@@ -21,7 +21,7 @@ public class Madvise extends KernelPath {
     public long madvise(int mm, @VpnNo int va, int len, Advice advice) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, len);
+            rejection = k.guards.requireNoMlock(mm, va, len);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);

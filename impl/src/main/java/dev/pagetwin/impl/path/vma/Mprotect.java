@@ -115,7 +115,7 @@ public class Mprotect extends KernelPath {
     /** Checks the preconditions for initialising the tags of the next page. */
     @Nullable
     Rejection canClearTags(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.PROTECTING);
         if (rejection != null) {
             return rejection;
         }
@@ -165,7 +165,7 @@ public class Mprotect extends KernelPath {
 
     /** Checks the preconditions for changing the next PTE or PMD. */
     public @Nullable Rejection canChangePte(int mm) {
-        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.PROTECTING);
         if (rejection != null) {
             return rejection;
         }

@@ -84,7 +84,7 @@ public class Mremap extends KernelPath {
             return rejection;
         }
         boolean inPlace = to == Ids.NO_VPN;
-        if (!k.guards.inRange(inPlace ? va : to, newLen)) {
+        if (!k.guards.fitsInAddressSpace(inPlace ? va : to, newLen)) {
             return Rejection.OUT_OF_RANGE;
         }
         boolean rangesOverlap = !inPlace && to < va + oldLen && va < to + newLen;
@@ -97,7 +97,7 @@ public class Mremap extends KernelPath {
         }
         int fileOffset = k.mms.offset(mm, va);
         // A shared VMA maps the shmem file, and must not grow beyond its end. A private VMA has the offset -1.
-        if (fileOffset >= 0 && !k.guards.inFile(fileOffset, newLen)) {
+        if (fileOffset >= 0 && !k.guards.fitsInFile(fileOffset, newLen)) {
             return Rejection.OUT_OF_RANGE;
         }
         int keptPages = Math.min(oldLen, newLen);

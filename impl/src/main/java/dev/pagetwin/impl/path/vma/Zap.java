@@ -42,7 +42,7 @@ public class Zap extends KernelPath implements Zapper {
     @Override
     public long zap(int mm) {
         // The rejection is null if this address space has a zap in progress.
-        Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
+        Rejection rejection = k.guards.requireCall(mm, CallKind.ZAPPING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -115,7 +115,7 @@ public class Zap extends KernelPath implements Zapper {
             keepDirty(pte, pfn);
         }
         removeRmap(pfn);
-        k.release.freeSwapCache(pfn);
+        k.release.freeSwapIfUnmapped(pfn);
         k.release.put(pfn);
     }
 
@@ -136,7 +136,7 @@ public class Zap extends KernelPath implements Zapper {
         swapFree(slot);
         @PfnNo int cached = k.swap.cachedAt(slot);
         if (cached != Ids.NO_PFN) {
-            k.release.freeSwapCache(cached);
+            k.release.freeSwapIfUnmapped(cached);
         }
     }
 

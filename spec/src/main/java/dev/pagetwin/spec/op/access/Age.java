@@ -66,7 +66,7 @@ public final class Age {
                     rejection = Guards.canUnmapPte(m, mm, other);
                 }
                 if (rejection == null) {
-                    rejection = Guards.notMlocked(m, mm, other, /* len= */ 1);
+                    rejection = Guards.requireNoMlock(m, mm, other, /* len= */ 1);
                 }
             }
             return rejection;
@@ -97,7 +97,7 @@ public final class Age {
             // madvise has the preconditions of a fault: a private VMA, and no other call in progress.
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+                rejection = Guards.requireNoMlock(m, mm, va, /* len= */ 1);
             }
             if (rejection != null) {
                 return rejection;

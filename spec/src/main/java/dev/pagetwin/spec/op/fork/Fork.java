@@ -136,7 +136,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             // fork cannot share a page that is exclusive and pinned. The operation ForkCopy gives the child a copy.
             Pte.Present entry = m.mm(mm).present(call.next());
             boolean isPmdMapped = m.mm(mm).pmdMapped(call.next());
-            boolean childNeedsCopy = !isPmdMapped && entry != null && Mapping.staysExclusive(m, entry.page());
+            boolean childNeedsCopy = !isPmdMapped && entry != null && Mapping.isExclusiveAndPinned(m, entry.page());
             return childNeedsCopy ? PINNED : null;
         }
 
@@ -152,7 +152,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             if (pte == null) {
                 return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
             }
-            if (pte instanceof Pte.Present p && Mapping.staysExclusive(m, p.page())) {
+            if (pte instanceof Pte.Present p && Mapping.isExclusiveAndPinned(m, p.page())) {
                 // The page is pinned. It must be PMD-mapped, or the guard would have rejected the step. Only split the
                 // PMD here. Later ForkCopy steps then copy its pages.
                 return Outcome.ok(PmdMappings.split(m, mm, va));

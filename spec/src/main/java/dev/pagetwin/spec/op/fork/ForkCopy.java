@@ -47,7 +47,7 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         }
         Pte.Present entry = m.mm(mm).present(call.next());
         // Only a page that is exclusive and pinned (staysExclusive) is copied. fork shares all other pages.
-        if (entry == null || !Mapping.staysExclusive(m, entry.page())) {
+        if (entry == null || !Mapping.isExclusiveAndPinned(m, entry.page())) {
             return NOT_PINNED;
         }
         if (m.mm(mm).pmdMapped(call.next())) {

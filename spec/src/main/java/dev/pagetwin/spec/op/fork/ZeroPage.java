@@ -116,7 +116,7 @@ public final class ZeroPage {
             if (m.file().holds(entry.page())) { // a shmem page
                 return FILE_BACKED;
             }
-            rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+            rejection = Guards.requireNoMlock(m, mm, va, /* len= */ 1);
             if (rejection != null) {
                 return rejection;
             }

@@ -63,7 +63,7 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
-            Predicate<Pfn> canBeShared = page -> !Mapping.staysExclusive(m, page); // false for a pinned exclusive page
+            Predicate<Pfn> canBeShared = page -> !Mapping.isExclusiveAndPinned(m, page); // false for a pinned exclusive page
             List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, canBeShared);
             return batch.stream()
                     .takeWhile(va -> m.mm(mm).presentAt(va).dirty()
@@ -164,7 +164,7 @@ public final class Batch {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+                rejection = Guards.requireNoMlock(m, mm, va, /* len= */ 1);
             }
             if (rejection != null) {
                 return rejection;

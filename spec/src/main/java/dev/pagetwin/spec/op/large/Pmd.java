@@ -88,14 +88,14 @@ public final class Pmd {
             }
             // Migration entries need a present mapping, of a folio that migration has locked.
             Pte.Present entry = m.mm(mm).present(va);
-            return entry == null ? NOT_PRESENT : Guards.isolated(m, entry.page(), FolioLock.MIGRATION);
+            return entry == null ? NOT_PRESENT : Guards.requireIsolatedBy(m, entry.page(), FolioLock.MIGRATION);
         }
 
         @Override
         public Outcome step(Machine m) {
             // A page that is exclusive and pinned (staysExclusive) must stay mapped, so it gets no migration entry.
             boolean getsMigrationEntries =
-                    freeze && !Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page());
+                    freeze && !Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page());
             Machine out = getsMigrationEntries ? PmdMappings.toMigrationEntries(m, mm, va) : m;
             return Outcome.ok(PmdMappings.split(out, mm, va));
         }
@@ -117,7 +117,7 @@ public final class Pmd {
 
         @Override
         public Outcome step(Machine m) {
-            if (Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page())) { // the folio is pinned
+            if (Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page())) { // the folio is pinned
                 return Outcome.failed(Errno.EBUSY, m);
             }
             return Outcome.ok(PmdMappings.toMigrationEntries(m, mm, va));

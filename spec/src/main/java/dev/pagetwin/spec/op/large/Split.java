@@ -41,7 +41,7 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
 
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Guards.isolated(m, page, FolioLock.MIGRATION);
+        Rejection rejection = Guards.requireIsolatedBy(m, page, FolioLock.MIGRATION);
         if (rejection != null) {
             return rejection;
         }

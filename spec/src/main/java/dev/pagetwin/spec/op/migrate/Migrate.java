@@ -78,7 +78,7 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            if (Mapping.staysExclusive(m, entry.page())) { // the page is pinned, so Linux puts the cleared PTE back
+            if (Mapping.isExclusiveAndPinned(m, entry.page())) { // the page is pinned, so Linux puts the cleared PTE back
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             boolean exclusive = m.page(entry.page()).exclusive();
@@ -226,7 +226,7 @@ public final class Migrate {
     }
 
     static @Nullable Rejection isolated(Machine m, Pfn page) {
-        return Guards.isolated(m, page, FolioLock.MIGRATION);
+        return Guards.requireIsolatedBy(m, page, FolioLock.MIGRATION);
     }
 
     /** Requires that the page is isolated, and has a destination that has not replaced it yet. */

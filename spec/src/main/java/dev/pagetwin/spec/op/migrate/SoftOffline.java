@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record SoftOffline(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Guards.isolated(m, page, FolioLock.MIGRATION);
+        Rejection rejection = Guards.requireIsolatedBy(m, page, FolioLock.MIGRATION);
         if (rejection != null) {
             return rejection;
         }

@@ -115,7 +115,7 @@ public final class Guards {
     }
 
     /** The page is in the swap cache, unlocked and not under writeback. */
-    public static @Nullable Rejection cachedAndIdle(Machine m, Pfn page) {
+    public static @Nullable Rejection requireCachedAndIdle(Machine m, Pfn page) {
         if (m.free(page)) {
             return Rejection.PAGE_FREE;
         }
@@ -130,16 +130,16 @@ public final class Guards {
     }
 
     /** The page is allocated, and {@code owner}, such as reclaim or migration, has isolated and locked it. */
-    public static @Nullable Rejection isolated(Machine m, Pfn page, FolioLock owner) {
+    public static @Nullable Rejection requireIsolatedBy(Machine m, Pfn page, FolioLock owner) {
         if (m.free(page)) {
             return Rejection.PAGE_FREE;
         }
         return m.folio(page).lock() == owner ? null : Rejection.NOT_ISOLATED;
     }
 
-    /** The page is {@link #isolated}, and no PTE maps its folio any more. */
+    /** The page is {@link #requireIsolatedBy}, and no PTE maps its folio any more. */
     public static @Nullable Rejection isolatedAndUnmapped(Machine m, Pfn page, FolioLock owner) {
-        Rejection rejection = isolated(m, page, owner);
+        Rejection rejection = requireIsolatedBy(m, page, owner);
         if (rejection != null) {
             return rejection;
         }
@@ -191,7 +191,7 @@ public final class Guards {
     }
 
     /** No page of the range is in a {@code VM_LOCKED} VMA. */
-    public static @Nullable Rejection notMlocked(Machine m, MmId mm, Va va, int len) {
+    public static @Nullable Rejection requireNoMlock(Machine m, MmId mm, Va va, int len) {
         for (int i = 0; i < len; i++) {
             Vma vma = m.mm(mm).vmas().get(va.plus(i));
             if (vma != null && vma.locked()) {

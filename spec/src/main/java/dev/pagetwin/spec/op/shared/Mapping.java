@@ -74,7 +74,7 @@ public final class Mapping {
     }
 
     /** Whether the page must stay exclusive because it is pinned ({@code page_maybe_dma_pinned}). */
-    public static boolean staysExclusive(Machine m, Pfn page) {
+    public static boolean isExclusiveAndPinned(Machine m, Pfn page) {
         return m.page(page).exclusive() && Folios.pins(m, page) > 0;
     }
 

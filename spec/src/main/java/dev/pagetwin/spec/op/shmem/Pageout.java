@@ -73,7 +73,7 @@ public final class Pageout {
             if (rejection == null) {
                 rejection = isolated(m, m.mm(mm).presentAt(va).page());
             }
-            return rejection == null ? Guards.notMlocked(m, mm, va, /* len= */ 1) : rejection;
+            return rejection == null ? Guards.requireNoMlock(m, mm, va, /* len= */ 1) : rejection;
         }
 
         @Override
@@ -183,7 +183,7 @@ public final class Pageout {
     }
 
     private static @Nullable Rejection isolated(Machine m, Pfn page) {
-        return Guards.isolated(m, page, FolioLock.PAGEOUT);
+        return Guards.requireIsolatedBy(m, page, FolioLock.PAGEOUT);
     }
 
     private static @Nullable Rejection isolatedAndUnmapped(Machine m, Pfn page) {

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record FreeSwap(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Guards.cachedAndIdle(m, page);
+        Rejection rejection = Guards.requireCachedAndIdle(m, page);
         if (rejection != null) {
             return rejection;
         }

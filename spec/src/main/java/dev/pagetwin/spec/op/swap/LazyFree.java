@@ -50,7 +50,7 @@ public final class LazyFree {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+                rejection = Guards.requireNoMlock(m, mm, va, /* len= */ 1);
             }
             if (rejection != null) {
                 return rejection;
@@ -166,6 +166,6 @@ public final class LazyFree {
         if (folio.locked()) {
             return FOLIO_LOCKED;
         }
-        return folio.lazyFree() ? Guards.notMlocked(m, mm, va, /* len= */ 1) : NOT_LAZY_FREE;
+        return folio.lazyFree() ? Guards.requireNoMlock(m, mm, va, /* len= */ 1) : NOT_LAZY_FREE;
     }
 }

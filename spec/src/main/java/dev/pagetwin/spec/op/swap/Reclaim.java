@@ -84,7 +84,7 @@ public final class Reclaim {
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.cachedAndIdle(m, page); // in the swap cache, unlocked, and not under writeback
+            return Guards.requireCachedAndIdle(m, page); // in the swap cache, unlocked, and not under writeback
         }
 
         @Override
@@ -118,7 +118,7 @@ public final class Reclaim {
             if (m.folio(entry.page()).lock() != FolioLock.RECLAIM) {
                 return NOT_ISOLATED;
             }
-            rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+            rejection = Guards.requireNoMlock(m, mm, va, /* len= */ 1);
             if (rejection != null) {
                 return rejection;
             }
@@ -135,7 +135,7 @@ public final class Reclaim {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             Pfn page = m.mm(mm).presentAt(va).page();
-            if (Mapping.staysExclusive(m, page)) { // the page is pinned, so Linux puts the cleared PTE back
+            if (Mapping.isExclusiveAndPinned(m, page)) { // the page is pinned, so Linux puts the cleared PTE back
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             SlotId slot = Folios.slot(m, page);
@@ -238,7 +238,7 @@ public final class Reclaim {
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.isolated(m, page, FolioLock.RECLAIM);
+            return Guards.requireIsolatedBy(m, page, FolioLock.RECLAIM);
         }
 
         @Override

@@ -26,7 +26,7 @@ public record Madvise(MmId mm, Va va, int len, Advice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
-        return rejection == null ? Guards.notMlocked(m, mm, va, len) : rejection;
+        return rejection == null ? Guards.requireNoMlock(m, mm, va, len) : rejection;
     }
 
     @Override

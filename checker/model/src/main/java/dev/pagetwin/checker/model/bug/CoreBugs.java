@@ -70,14 +70,14 @@ final class CoreBugs {
                         @Override
                         protected void copySwap(int mm, int child, int va, long pte) {
                             // Clear the exclusive bit in the parent's entry, and write nothing to the child.
-                            setParent(mm, va, PteCodec.swapShared(pte));
+                            setParentPte(mm, va, PteCodec.swapShared(pte));
                         }
                     }),
             // fork copies the PTEs of a VM_WIPEONFORK VMA.
             mteBug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT)
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected boolean needsCopy(int mm, int va) {
+                        protected boolean copiesPtesAt(int mm, int va) {
                             // Only a shared VMA is left out. A VM_WIPEONFORK VMA should be left out too.
                             return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                         }
@@ -161,7 +161,7 @@ final class CoreBugs {
                         public void swapFree(int slot) {
                             super.swapFree(slot);
                             if (k.swap.count(slot) == 0 && k.swap.hasCache(slot)) {
-                                freeSwapSlot(slot);
+                                freeSlotNowOrLater(slot);
                             }
                         }
                     }),

@@ -68,6 +68,6 @@ final class KsmBugs {
             mteBug("fork", "ksm-forgets-reference", "swap+ksm", "RefcountMatchesReferences")
                     .replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
-                        protected void getMerged(int pfn) {}
+                        protected void takeReference(int pfn) {}
                     }));
 }

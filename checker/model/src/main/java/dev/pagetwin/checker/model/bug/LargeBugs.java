@@ -101,8 +101,8 @@ final class LargeBugs {
                     .withOrigin("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
-                        protected void splitTail(int tail, int head) {
-                            super.splitTail(tail, head);
+                        protected void copyFlagsToNewHead(int tail, int head) {
+                            super.copyFlagsToNewHead(tail, head);
                             k.frames.clearTagFlags(tail);
                         }
                     }),
@@ -111,8 +111,8 @@ final class LargeBugs {
                     .withOrigin("reproduces on Linux 6.1, 6.12 and 7.2")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
-                        protected void splitTail(int tail, int head) {
-                            super.splitTail(tail, head);
+                        protected void copyFlagsToNewHead(int tail, int head) {
+                            super.copyFlagsToNewHead(tail, head);
                             // Copy the head's PG_mte_tagged to the tail, which should keep its own flag.
                             if (k.frames.tagged(head)) {
                                 k.frames.setTagged(tail);
@@ -126,8 +126,8 @@ final class LargeBugs {
                     .withOrigin("reproduces on Linux 6.12 and 7.3")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
-                        protected void splitTail(int tail, int head) {
-                            super.splitTail(tail, head);
+                        protected void copyFlagsToNewHead(int tail, int head) {
+                            super.copyFlagsToNewHead(tail, head);
                             boolean isHeadOfNewLargeFolio = k.frames.large(tail);
                             if (isHeadOfNewLargeFolio && !k.frames.tagged(head)) {
                                 k.frames.clearTagFlags(tail);
@@ -185,7 +185,7 @@ final class LargeBugs {
             mteBug("large", "large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
                     .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
-                        protected void restore(int slot, int head) {
+                        protected void restoreTags(int slot, int head) {
                             // Call the architecture's hook for the head page only, instead of for each page.
                             k.arch.swapRestore(slot, head);
                         }
@@ -194,7 +194,7 @@ final class LargeBugs {
             mteBug("large", "large-swap-in-forgets-pte-same", "tiny-large-swap-in", "MapcountMatchesMappings")
                     .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
-                        protected boolean ptesSame(int mm, int first, int slot, int pages) {
+                        protected boolean ptesStillMatchSlots(int mm, int first, int slot, int pages) {
                             return true;
                         }
                     }),

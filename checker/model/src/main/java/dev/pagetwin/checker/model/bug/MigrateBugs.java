@@ -42,7 +42,7 @@ final class MigrateBugs {
                         @Override
                         public long isolate(int page) {
                             // isolated() returns null if the folio is isolated with this lock, and otherwise an error.
-                            boolean isHeldByReclaim = k.guards.isolated(page, FolioLock.RECLAIM) == null;
+                            boolean isHeldByReclaim = k.guards.requireIsolatedBy(page, FolioLock.RECLAIM) == null;
                             if (isHeldByReclaim) {
                                 k.frames.setLock(k.frames.head(page), FolioLock.NONE);
                             }

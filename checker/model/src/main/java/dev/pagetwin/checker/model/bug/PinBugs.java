@@ -37,7 +37,7 @@ final class PinBugs {
             mteBug("fork", "fork-shares-pinned-page", "swap+fork+pin", "PinnedPageIsExclusive")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected boolean needsCopy(int pfn) {
+                        protected boolean childNeedsOwnPage(int pfn) {
                             // The correct method returns true for a page that is exclusive and pinned.
                             return false;
                         }
@@ -52,7 +52,7 @@ final class PinBugs {
             mteBug("fork", "fork-keeps-exclusive-swap-entry", "swap+fork", "ExclusivePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected void setParent(int mm, int va, long shared) {}
+                        protected void setParentPte(int mm, int va, long shared) {}
                     }),
             // fork copies a pinned page without its tags.
             mteBugInResults("fork", "fork-copy-forgets-tags", "swap+fork+pin", "ProgramReadsItsTags")
@@ -96,7 +96,7 @@ final class PinBugs {
             mteBug("migrate", "remap-forgets-exclusive", "swap+mprotect+migration", "WritableMeansExclusive")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
-                        protected boolean exclusive(long entry) {
+                        protected boolean wasExclusive(long entry) {
                             return false;
                         }
                     }),
@@ -104,7 +104,7 @@ final class PinBugs {
             mteBug("migrate", "remap-claims-shared-page", "swap+fork+migration", "ExclusivePageHasOneOwner")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
-                        protected boolean exclusive(long entry) {
+                        protected boolean wasExclusive(long entry) {
                             return true;
                         }
                     }),

@@ -125,7 +125,7 @@ final class SaveBugs {
             mteBug("swap", "swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
                     .replacing(Release.class, k -> new Release(k) {
                         @Override
-                        protected void invalidate(int slot) {}
+                        protected void freeSavedTags(int slot) {}
                     }),
             // swapoff drains the swap slot cache but leaks saved tags.
             mteBug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")

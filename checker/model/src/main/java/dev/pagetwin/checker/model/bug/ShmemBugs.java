@@ -123,7 +123,7 @@ final class ShmemBugs {
             mteBug("shmem", "shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT)
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected boolean needsCopy(int mm, int va) {
+                        protected boolean copiesPtesAt(int mm, int va) {
                             // The correct method does not copy the PTEs of a shared VMA.
                             return true;
                         }

@@ -145,7 +145,7 @@ final class StorageBugs {
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
-                        protected long waiting(long pte) {
+                        protected long asFaultOnAccess(long pte) {
                             // The correct code returns the PROT_NONE form of the PTE.
                             return pte;
                         }
@@ -157,7 +157,7 @@ final class StorageBugs {
                             "PteWithoutStorageIsProtNone")
                     .replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
-                        protected long waiting(long pte) {
+                        protected long asFaultOnAccess(long pte) {
                             // Build the same PTE without the tagged attribute, and then make that PTE wait.
                             return PteCodec.waiting(PteCodec.present(
                                     PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, PteCodec.isDirty(pte)));
@@ -196,9 +196,9 @@ final class StorageBugs {
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected boolean followsWrite(long pte) {
+                        protected boolean allowsWrite(long pte) {
                             // This decides whether ptrace may write through the PTE. A waiting PTE must be refused.
-                            return PteCodec.isWaiting(pte) || super.followsWrite(pte);
+                            return PteCodec.isWaiting(pte) || super.allowsWrite(pte);
                         }
                     }),
             // PTRACE_PEEKMTETAGS reads a page without tag storage.
@@ -206,7 +206,7 @@ final class StorageBugs {
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected @Nullable Rejection hasTagStorage(long pte) {
+                        protected @Nullable Rejection requireTagStorage(long pte) {
                             // Null means that the read may go ahead.
                             return null;
                         }

@@ -71,7 +71,7 @@ final class SwapDeviceBugs {
                                     && k.swap.anyDeviceIs(SwapDeviceState.ON)
                                     && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
                             if (slotIsInSwapoff) {
-                                return k.guards.slotsAreFree(slot, order);
+                                return k.guards.requireFreeSlots(slot, order);
                             }
                             return super.canAllocSlots(slot, order);
                         }

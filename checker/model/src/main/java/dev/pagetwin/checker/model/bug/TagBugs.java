@@ -161,7 +161,7 @@ final class TagBugs {
             mteBug("access", "poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
                     .replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected boolean followsWrite(long pte) {
+                        protected boolean allowsWrite(long pte) {
                             // The correct method requires a writable PTE, as FOLL_WRITE does.
                             return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
                         }

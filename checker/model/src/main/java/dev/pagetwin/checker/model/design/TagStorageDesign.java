@@ -33,7 +33,7 @@ public final class TagStorageDesign {
                     .with(Storage.class, StorageV2::new)
                     .with(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected @Nullable Rejection hasTagStorage(long pte) {
+                        protected @Nullable Rejection requireTagStorage(long pte) {
                             // The bug: ptrace accesses tags without reserving their storage. Null means "go ahead".
                             return null;
                         }
