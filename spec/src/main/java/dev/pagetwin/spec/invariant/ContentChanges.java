@@ -13,28 +13,19 @@ import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.Vma;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks that the <em>expected content</em> changes only as the program requests. The expected content of a page is the
- * data and tags last stored there. The state keeps it in the {@code ghost} maps, and {@link Machine#stored} reads it.
- * {@link ContentInvariants} only compares memory with the expected content, so it would miss a step that wrongly
- * changes both in the same way.
+ * Checks that a step changes the <em>expected content</em> of a page only for a cause, such as a store. The expected
+ * content is the data and tags last stored there. The state keeps it in the {@code ghost} maps, and
+ * {@link Machine#stored} reads it. {@link ContentInvariants} only compares memory with the expected content, so it
+ * would miss a step that wrongly changes both in the same way.
  *
- * <p>One instance checks one step, in two directions. First, each requested change must have happened. Second, each
- * change must have a cause in the step. A page is <em>discardable</em> after {@code MADV_FREE}: reclaim may zero it.
- *
- * <p>States are immutable and share their unchanged parts, so {@code ==} quickly finds a part that the step has not
- * touched. {@code checks.expect(condition, location...)} records one check. A system call may take several steps, and
- * {@code step.call(id)} is the call that this step begins or continues in an address space.
+ * <p>One instance checks one step. {@code checks.expect(condition, location...)} records one check.
  */
 final class ContentChanges {
     static final List<Invariant> ALL = List.of(Invariant.named("ContentChangesAsRequested")
@@ -61,143 +52,83 @@ final class ContentChanges {
     }
 
     private void check() {
-        if (access != null) {
-            checkStore(access);
-        } else if (step.op() instanceof Dma dma) { // a device's write must reach the pinned page
-            Pfn page = pinnedPage(dma);
-            checks.expect(page != null && after.page(page).data() == dma.data(), dma.mm(), dma.va());
-        } else if (step.op() instanceof Punch punch) { // a hole punched in the shmem file must be empty
-            checks.expect(!after.file().entries().has(punch.off()), punch.off());
-        }
-        after.mms().forEach(this::checkCall);
-        step.forChangedMms(this::checkPrivateChanges);
+        RequestedContent.check(step, access, checks); // the converse: each requested change has happened
+        step.forChangedMms(this::checkPrivatePages);
+        // States are immutable, so the same object means that nothing in it has changed.
         if (before.file().ghost() != after.file().ghost()) {
-            after.file().ghost().forEach(this::checkSharedChange);
+            after.file().ghost().forEach(this::checkShmemPage);
         }
     }
 
-    // ---- what must change
+    // ---- Private pages
 
-    /** Checks that a store has reached both the page and the expected content. */
-    private void checkStore(MemoryAccess memoryAccess) {
-        // The change that the access makes to the content; null for a load.
-        UnaryOperator<Content> store = memoryAccess.store();
-        if (store != null) {
-            Content expected = store.apply(before.stored(memoryAccess.mm(), memoryAccess.va()));
-            Page page = after.mappedContent(memoryAccess.mm(), memoryAccess.va());
-            boolean isInMemory =
-                    memoryAccess.isTagAccess() ? page.tags().equals(expected.tags()) : page.data() == expected.data();
-            MmId mm = memoryAccess.mm();
-            Va va = memoryAccess.va();
-            checks.expect(isInMemory && after.stored(mm, va).equals(expected), mm, va);
-        }
-    }
-
-    /**
-     * Checks the effect of a call in progress. A finished zap (an unmapping of a range) must have left no PTE there.
-     * For a fork, the child must have the right content at each address that this step has processed.
-     */
-    private void checkCall(MmId id, Mm now) {
-        Call call = step.call(id);
-        if (call instanceof Call.Zapping zap && now.call() == null) { // the zap has ended in this step
-            boolean isEmpty = now.ptes().keys().stream().noneMatch(va -> va.isBetween(zap.first(), zap.last()));
-            checks.expect(isEmpty, id, zap.first());
-        } else if (call instanceof Call.Forking fork && !step.failed()) {
-            // next() is the first address that the fork has yet to copy. So this step has copied from the old next() up
-            // to the new next(), or up to the end of the address space if the fork has ended.
-            int end = now.call() instanceof Call.Forking forkAfter
-                    ? forkAfter.next().index()
-                    : after.bounds().vas();
-            for (int index = fork.next().index(); index < end; index++) {
-                Va va = Va.of(index);
-                Vma vma = now.vmas().get(va);
-                if (vma != null && !vma.shared()) {
-                    boolean isInherited = !vma.dontCopy() && !vma.wipeOnFork();
-                    Content expected = isInherited ? after.stored(id, va) : after.zeroContent();
-                    MmId child = fork.child();
-                    checks.expect(after.alive(child) && readsAlike(expected, after.stored(child, va)), child, va);
-                }
-            }
-        }
-    }
-
-    // ---- what may change
-
-    /** A page of the shmem file may change only by a store, by DMA or by a punched hole. */
-    private void checkSharedChange(Offset offset, Content content) {
-        if (!content.equals(before.file().ghost().at(offset))) {
-            MemoryAccess memoryAccess = access;
-            boolean isStored = memoryAccess != null
-                    && memoryAccess.isStore()
-                    && Objects.equals(offset, before.offset(memoryAccess.mm(), memoryAccess.va()));
-            Pfn page = before.file().resident(offset);
-            boolean isDmaTarget = step.op() instanceof Dma dma && page != null && page.equals(pinnedPage(dma));
-            boolean isPunched = step.op() instanceof Punch punch && punch.off().equals(offset);
-            checks.expect(isStored || isDmaTarget || isPunched, offset);
-        }
-    }
-
-    /** Checks that the step has a cause for each private page that changes its content, or becomes discardable. */
-    private void checkPrivateChanges(MmId id, Mm old, Mm now) {
-        if (old.ghost() == now.ghost()) {
+    private void checkPrivatePages(MmId id, Mm mmBefore, Mm mmAfter) {
+        if (mmBefore.ghost() == mmAfter.ghost()) {
             return;
         }
-        for (Va va : old.ghost().universe()) { // every address
-            if (old.ghost().get(va) != now.ghost().get(va)) {
-                Content oldContent = privateContent(old, va);
-                Content content = privateContent(now, va);
-                if (!readsAlike(oldContent, content)) {
-                    boolean hasCause =
-                            isWritten(id, va) || isCarriedOver(id, va) || (content.isZero() && isGivenUp(id, va));
-                    checks.expect(hasCause, id, va);
-                } else if (content.discardable() && !oldContent.discardable()) {
-                    checks.expect(isAdvisedFree(id, va) || isCarriedOver(id, va), id, va);
-                }
+        for (Va va : mmBefore.ghost().universe()) { // every address
+            if (mmBefore.ghost().get(va) != mmAfter.ghost().get(va)) {
+                checkPrivatePage(id, va, privateContent(mmBefore, va), privateContent(mmAfter, va));
             }
+        }
+    }
+
+    /** A page needs a cause to get other data or tags, and also to become discardable by reclaim. */
+    private void checkPrivatePage(MmId id, Va va, Content oldContent, Content newContent) {
+        if (!haveSameDataAndTags(oldContent, newContent)) {
+            boolean hasCause =
+                    isWritten(id, va) || isMovedOrInherited(id, va) || (newContent.isZero() && mayBecomeZero(id, va));
+            checks.expect(hasCause, id, va);
+        } else if (newContent.discardable() && !oldContent.discardable()) {
+            checks.expect(isInMadvFreeRange(id, va) || isMovedOrInherited(id, va), id, va);
         }
     }
 
     /** Whether the step stores to this address, by a CPU or by DMA. */
     private boolean isWritten(MmId id, Va va) {
         if (step.op() instanceof Dma dma) {
-            return Objects.equals(pinnedPage(dma), before.mm(id).page(va));
+            return Objects.equals(step.pageWrittenBy(dma), before.mm(id).page(va));
         }
-        MemoryAccess memoryAccess = access;
-        return memoryAccess != null
-                && memoryAccess.isStore()
-                && memoryAccess.mm().equals(id)
-                && memoryAccess.va().equals(va);
+        return access != null
+                && access.isStore()
+                && access.mm().equals(id)
+                && access.va().equals(va);
     }
 
-    /**
-     * Whether the change comes from fork copying the parent's content, or from mremap moving content to or from here.
-     */
-    private boolean isCarriedOver(MmId id, Va va) {
-        if (!(step.call(id) instanceof Call.Moving move)) { // Moving is an mremap
-            // Without an mremap, the only source is a parent that is forking this address space.
-            MmId parent = before.mms()
-                    .first(mm -> mm.call() instanceof Call.Forking fork
-                            && fork.child().equals(id));
-            return parent != null && readsAlike(before.stored(parent, va), after.stored(id, va));
+    private boolean isMovedOrInherited(MmId id, Va va) {
+        return step.call(id) instanceof Call.Moving mremap ? isMovedBy(mremap, id, va) : isInherited(id, va);
+    }
+
+    /** Whether the mremap has moved a page to or from this address, and the page has arrived with its content. */
+    private boolean isMovedBy(Call.Moving mremap, MmId id, Va va) {
+        int distance = MoveRanges.distance(mremap); // the new address minus the old address
+        boolean isDestination = va.isIn(mremap.to(), mremap.size());
+        Va source = isDestination ? va.plus(-distance) : va;
+        if (!MoveRanges.isMoved(mremap, source)) {
+            return false;
         }
-        int distance = MoveRanges.distance(move); // the new address minus the old address
-        // va may be the source or the destination of a moved page. In both cases, find the source. The destination must
-        // now have the content that the source had.
-        boolean isDestination = va.isIn(move.to(), move.size());
-        Va from = isDestination ? va.plus(-distance) : va;
-        return MoveRanges.isMoved(move, from)
-                && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
+        Va destination = source.plus(distance);
+        return haveSameDataAndTags(privateContent(before.mm(id), source), privateContent(after.mm(id), destination));
+    }
+
+    /** Whether this address space is the child of a fork in progress, and now has its parent's content here. */
+    private boolean isInherited(MmId child, Va va) {
+        MmId parent = before.mms().first(mm -> isForkingInto(mm, child));
+        return parent != null && haveSameDataAndTags(before.stored(parent, va), after.stored(child, va));
+    }
+
+    private static boolean isForkingInto(Mm parent, MmId child) {
+        return parent.call() instanceof Call.Forking fork && fork.child().equals(child);
     }
 
     /** Whether the program has allowed the page to become zero: by {@code MADV_FREE}, or by unmapping it. */
-    private boolean isGivenUp(MmId id, Va va) {
-        if (before.stored(id, va).discardable() || isAdvisedFree(id, va)) {
+    private boolean mayBecomeZero(MmId id, Va va) {
+        if (before.stored(id, va).discardable() || isInMadvFreeRange(id, va)) {
             return true;
         }
-        Call call = step.call(id);
+        Call call = step.call(id); // the system call that this step begins or continues
         boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
-        // Before it moves any PTE (next() is null), mremap unmaps its destination, and the tail of a range that
-        // shrinks.
+        // Until mremap moves its first PTE, next() is null. Meanwhile it unmaps its destination, and any cut-off tail.
         boolean isUnmappedByMremap =
                 call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
         // ReplaceFolio is MADV_DONTNEED of a range, followed by a fault that maps a new large folio there.
@@ -208,7 +139,7 @@ final class ContentChanges {
     }
 
     /** Whether this step is a {@code MADV_FREE} that covers the address. */
-    private boolean isAdvisedFree(MmId id, Va va) {
+    private boolean isInMadvFreeRange(MmId id, Va va) {
         if (step.op() instanceof Batch.Free advice && advice.mm().equals(id)) { // on a whole large folio
             Pfn page = before.mm(id).page(advice.va());
             return page != null && va.isIn(advice.va(), before.pagesOf(page).size());
@@ -218,20 +149,29 @@ final class ContentChanges {
                 && advice.va().equals(va);
     }
 
-    /** The page that is pinned for writing at the DMA's address, or null if there is none. */
-    private @Nullable Pfn pinnedPage(Dma dma) {
-        PinnedPage pin = before.alive(dma.mm()) ? before.mm(dma.mm()).pins().get(dma.va()) : null;
-        return pin != null && pin.write() ? pin.page() : null;
-    }
-
     /** The expected content of a private page. It is zero where none is recorded. */
     private Content privateContent(Mm mm, Va va) {
         Content content = mm.ghost().get(va);
         return content == null ? before.zeroContent() : content;
     }
 
-    /** Whether two contents have equal data and tags, even if only one is discardable. */
-    private static boolean readsAlike(Content first, Content second) {
+    // ---- Pages of the shmem file
+
+    /** A page of the shmem file may change only by a store, by DMA or by a punched hole. */
+    private void checkShmemPage(Offset offset, Content newContent) {
+        if (newContent.equals(before.file().ghost().at(offset))) {
+            return;
+        }
+        boolean isStoredTo =
+                access != null && access.isStore() && Objects.equals(offset, before.offset(access.mm(), access.va()));
+        Pfn page = before.file().resident(offset);
+        boolean isDmaTarget = step.op() instanceof Dma dma && page != null && page.equals(step.pageWrittenBy(dma));
+        boolean isPunched = step.op() instanceof Punch punch && punch.off().equals(offset);
+        checks.expect(isStoredTo || isDmaTarget || isPunched, offset);
+    }
+
+    /** Unlike {@code equals}, ignores whether the contents are discardable. */
+    static boolean haveSameDataAndTags(Content first, Content second) {
         return first.data() == second.data() && first.tags().equals(second.tags());
     }
 }

@@ -40,20 +40,21 @@ final class LockInvariants {
             .says(
                     "No step takes a lock that is held, or changes the VMAs, PTEs, folio or swap device that another's lock protects.")
             .onKernels(KernelCheck.NEEDS_STEPS)
-            .checkedOnSteps((step, checks) -> {
-                step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
-                checkSwapDevices(step, checks);
-                if (step.op() instanceof Unuse unuse) {
-                    // In an Unuse step, swapoff swaps in one PTE. It needs mmap_lock for reading, so no writer may hold
-                    // that lock.
-                    checks.expect(!step.before().writeLocked(unuse.mm()), unuse.mm());
-                }
-                if (step.before().folios() != step.after().folios()) {
-                    step.before().folios().forEach((head, folio) -> checkFolio(step, head, folio, checks));
-                }
-            }));
+            .checkedOnSteps(LockInvariants::checkLocks));
 
     private LockInvariants() {}
+
+    private static void checkLocks(TakenStep step, Checks checks) {
+        step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
+        checkSwapDevices(step, checks);
+        if (step.op() instanceof Unuse unuse) {
+            // Swapoff swaps in one PTE. It needs mmap_lock for reading, so no writer may hold that lock.
+            checks.expect(!step.before().writeLocked(unuse.mm()), unuse.mm());
+        }
+        if (step.before().folios() != step.after().folios()) { // the same object means that no folio has changed
+            step.before().folios().forEach((head, folio) -> checkFolio(step, head, folio, checks));
+        }
+    }
 
     /**
      * While a call is in progress, no other call starts, and only mremap changes VMAs. A PTE that is locked both before

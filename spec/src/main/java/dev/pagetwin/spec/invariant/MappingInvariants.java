@@ -1,10 +1,12 @@
 package dev.pagetwin.spec.invariant;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
@@ -13,12 +15,9 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Invariants of PMD mappings and of mappings of shmem. The model stores a PMD mapping as one PTE for each of its pages,
- * plus an entry in {@code leaves()} at its first address. That entry, the <em>leaf</em>, gives the mapping's size.
- *
- * <p>In the checks, {@code m} is the state, and {@code checks.expect(condition, location...)} records one check. In the
- * text of {@code risk}, the location replaces {@code {0}} and {@code {1}}. {@code onKernels} says how the invariant is
- * checked on a real kernel.
+ * Invariants of PMD mappings and of mappings of shmem. {@code m} is the state, and {@code m.file()} its one shmem file.
+ * {@code checks.expect(condition, location...)} records one check. In the text of {@code risk}, the location replaces
+ * {@code {0}} and {@code {1}}.
  */
 final class MappingInvariants {
     static final List<Invariant> ALL = List.of(
@@ -26,65 +25,40 @@ final class MappingInvariants {
             Invariant.named("PmdMapsOneFolio")
                     .says("A PMD mapping covers one whole folio, in order, with uniform attributes, in one VMA.")
                     .onKernels(KernelCheck.PAGES)
-                    .checkedBy((m, accounting, checks) -> m.mms()
-                            .forEach((id, mm) -> mm.leaves()
-                                    .forEach((va, leaf) -> checks.expect(
-                                            isHeadOfFolio(m, mm.page(va), leaf.order())
-                                                    && ptesAreConsecutive(mm, va, leaf.pages()),
-                                            id,
-                                            va)))),
+                    .checkedBy((m, accounting, checks) -> checkPmdMappings(m, checks)),
 
             // All processes that map a shmem offset must see the same page.
             Invariant.named("SharedPteMapsFilePage")
                     .says("A PTE in a shared VMA maps the page cache page at its offset.")
                     .onKernels(KernelCheck.PAGE_TABLES)
-                    .checkedBy((m, accounting, checks) -> {
-                        m.mms()
-                                .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
-                                    var offset = vma.offset(); // in the shmem file; null for a private VMA
-                                    var page = mm.page(va); // of a present PTE or a migration entry; else null
-                                    if (offset != null && page != null) {
-                                        // During migration, the page cache gets the new page while the migration entry
-                                        // still names the old page. So compare the page that the entry will map.
-                                        checks.expect(
-                                                Objects.equals(
-                                                        m.migrationTarget(page),
-                                                        m.file().resident(offset)),
-                                                id,
-                                                va);
-                                    }
-                                }));
-                    }),
+                    .checkedBy((m, accounting, checks) -> checkSharedPtes(m, checks)),
 
             // shmem swap-in frees the slot at once, so the slot must have no other user.
             Invariant.named("ShmemSlotHasOneUser")
                     .says("A shmem swap slot has exactly one user.")
                     .with(Attribute.COUNTS_HOLDERS) // marks a check that is slow because it counts users
                     .onKernels(KernelCheck.SWAP_SLOTS)
-                    .checkedBy((m, accounting, checks) -> {
-                        m.file().entries().forEach((offset, entry) -> {
-                            if (entry instanceof FileEntry.Swapped swapped) {
-                                int swapCount = m.users(swapped.slot());
-                                checks.expect(swapCount == 1, offset);
-                            }
-                        });
-                    }),
+                    .checkedBy((m, accounting, checks) -> checkShmemSlots(m, checks)),
 
             // Shared memory cannot be wiped for only one of its users.
             Invariant.named("WipeOnForkVmaIsPrivate")
                     .says("A VM_WIPEONFORK VMA is private.")
                     .risk("memory that {0} shares at {1} may be wiped for all its users")
                     .onKernels(KernelCheck.none("VMAs are not read"))
-                    .checkedBy((m, accounting, checks) -> {
-                        m.mms()
-                                .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
-                                    if (vma.wipeOnFork()) {
-                                        checks.expect(!vma.shared(), id, va);
-                                    }
-                                }));
-                    }));
+                    .checkedBy((m, accounting, checks) -> checkWipeOnForkVmas(m, checks)));
 
     private MappingInvariants() {}
+
+    /** The model stores a PMD mapping as one PTE for each of its pages, plus an entry in {@code leaves()}. */
+    private static void checkPmdMappings(Machine m, Checks checks) {
+        m.mms().forEach((id, mm) -> {
+            mm.leaves().forEach((first, pmd) -> {
+                boolean mapsOneFolio =
+                        isHeadOfFolio(m, mm.page(first), pmd.order()) && ptesAreConsecutive(mm, first, pmd.pages());
+                checks.expect(mapsOneFolio, id, first);
+            });
+        });
+    }
 
     private static boolean isHeadOfFolio(Machine m, @Nullable Pfn page, int order) {
         return page != null
@@ -108,9 +82,48 @@ final class MappingInvariants {
 
     /** Returns the PTE with its PFN increased by {@code distance}. A PTE without a PFN is returned unchanged. */
     private static Pte withPageAdvanced(Pte pte, int distance) {
-        if (pte instanceof Pte.Present p) {
-            return new Pte.Present(p.page().plus(distance), p.prot(), p.tagged(), p.dirty(), p.age(), p.waits());
+        if (pte instanceof Pte.Present old) {
+            Pfn page = old.page().plus(distance);
+            return new Pte.Present(page, old.prot(), old.tagged(), old.dirty(), old.age(), old.waits());
         }
-        return pte instanceof Pte.Migration e ? new Pte.Migration(e.page().plus(distance), e.kind(), e.dirty()) : pte;
+        if (pte instanceof Pte.Migration old) {
+            return new Pte.Migration(old.page().plus(distance), old.kind(), old.dirty());
+        }
+        return pte;
+    }
+
+    private static void checkSharedPtes(Machine m, Checks checks) {
+        m.mms().forEach((id, mm) -> {
+            mm.vmas().forEach((va, vma) -> {
+                Offset offset = vma.offset(); // in the shmem file; null for a private VMA
+                Pfn page = mm.page(va); // of a present PTE or a migration entry; else null
+                if (offset != null && page != null) {
+                    // During migration, the page cache gets the new page while the migration entry still names the old
+                    // page. So compare the page that the entry will map.
+                    Pfn mappedPage = m.migrationTarget(page);
+                    Pfn pageCachePage = m.file().resident(offset);
+                    checks.expect(Objects.equals(mappedPage, pageCachePage), id, va);
+                }
+            });
+        });
+    }
+
+    private static void checkShmemSlots(Machine m, Checks checks) {
+        m.file().entries().forEach((offset, entry) -> {
+            if (entry instanceof FileEntry.Swapped swapped) {
+                int swapCount = m.users(swapped.slot());
+                checks.expect(swapCount == 1, offset);
+            }
+        });
+    }
+
+    private static void checkWipeOnForkVmas(Machine m, Checks checks) {
+        m.mms().forEach((id, mm) -> {
+            mm.vmas().forEach((va, vma) -> {
+                if (vma.wipeOnFork()) {
+                    checks.expect(!vma.shared(), id, va);
+                }
+            });
+        });
     }
 }

@@ -1,8 +1,11 @@
 package dev.pagetwin.spec.invariant;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant.Attribute;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
@@ -10,8 +13,7 @@ import java.util.List;
 
 /**
  * Invariants that make copy-on-write safe: a private page that is writable, exclusive ({@code PageAnonExclusive}) or
- * pinned has one owner. Pages of the shmem file, for which {@code m.file().holds(page)} is true, are shared on purpose
- * and exempt.
+ * pinned has one owner. Pages of the shmem file are shared on purpose, and exempt.
  *
  * <p>In the checks, {@code m} is the state, and {@link PteWalker} visits all PTEs of one kind.
  * {@code m.migrationTarget(page)} is the page that a migration entry will map, and {@code m.users(slot)} is the swap
@@ -31,12 +33,12 @@ final class OwnershipInvariants {
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
-                            if (entry.prot().writable() && !m.file().holds(entry.page())) {
+                            if (entry.prot().writable() && isPrivate(m, entry.page())) {
                                 checks.expect(countMappings(m, entry.page()) == 1, mm, va);
                             }
                         });
                         PteWalker.migrating(m, (mm, va, entry, stored) -> {
-                            if (entry.writable() && !m.file().holds(m.migrationTarget(entry.page()))) {
+                            if (entry.writable() && isPrivate(m, m.migrationTarget(entry.page()))) {
                                 checks.expect(countMappings(m, m.migrationTarget(entry.page())) == 1, mm, va);
                             }
                         });
@@ -50,7 +52,7 @@ final class OwnershipInvariants {
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
-                            if (entry.prot().writable() && !m.file().holds(entry.page())) {
+                            if (entry.prot().writable() && isPrivate(m, entry.page())) {
                                 checks.expect(m.page(entry.page()).exclusive(), mm, va);
                             }
                         });
@@ -69,7 +71,7 @@ final class OwnershipInvariants {
                             }
                         });
                         PteWalker.migrating(m, (mm, va, entry, stored) -> {
-                            if (entry.exclusive() && !m.file().holds(m.migrationTarget(entry.page()))) {
+                            if (entry.exclusive() && isPrivate(m, m.migrationTarget(entry.page()))) {
                                 checks.expect(countOwners(m, m.migrationTarget(entry.page())) == 1, mm, va);
                             }
                         });
@@ -93,7 +95,7 @@ final class OwnershipInvariants {
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
-                            if (m.pins(entry.page()) > 0 && !m.file().holds(entry.page())) {
+                            if (m.pins(entry.page()) > 0 && isPrivate(m, entry.page())) {
                                 checks.expect(m.page(entry.page()).exclusive(), mm, va);
                             }
                         });
@@ -105,18 +107,23 @@ final class OwnershipInvariants {
                     .harm("the pinned page of {0} at {1} is no longer mapped there")
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, accounting, checks) -> {
-                        m.mms()
-                                .forEach((id, mm) -> mm.pins().forEach((va, pin) -> {
-                                    // placed(): the process has neither unmapped nor moved the address.
-                                    if (pin.placed()) {
-                                        Pte.Present entry = mm.present(va);
-                                        checks.expect(
-                                                entry != null && entry.page().equals(pin.page()), id, va);
-                                    }
-                                }));
+                        m.mms().forEach((id, mm) -> checkPins(id, mm, checks));
                     }));
 
     private OwnershipInvariants() {}
+
+    private static void checkPins(MmId id, Mm mm, Checks checks) {
+        mm.pins().forEach((va, pin) -> {
+            if (pin.placed()) { // the process has neither unmapped nor moved the address
+                Pte.Present entry = mm.present(va);
+                checks.expect(entry != null && entry.page().equals(pin.page()), id, va);
+            }
+        });
+    }
+
+    private static boolean isPrivate(Machine m, Pfn page) {
+        return !m.file().holds(page);
+    }
 
     /** The number of present PTEs and migration entries for the page. */
     private static int countMappings(Machine m, Pfn page) {

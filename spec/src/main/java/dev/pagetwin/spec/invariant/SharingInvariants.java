@@ -22,11 +22,10 @@ import java.util.function.Predicate;
  *
  * <ul>
  *   <li>A write fault must copy a page that has another user, and must reuse a page that has none.
- *   <li>{@code MADV_FREE} must make a folio lazyfree (discardable by reclaim), unless another owner could lose data.
+ *   <li>{@code MADV_FREE} must make a folio lazyfree (discardable by reclaim), unless someone else could lose data.
  * </ul>
  *
- * <p>An <em>owner</em> needs the folio's content. A <em>user</em> is an owner, or anyone who merely holds the folio's
- * lock or a reference. {@code checks.expect(holds, location...)} records one check.
+ * <p>{@code m} is the state before the step. {@code checks.expect(condition, location...)} records one check.
  */
 final class SharingInvariants {
     static final List<Invariant> ALL = List.of(
@@ -44,14 +43,7 @@ final class SharingInvariants {
                     .says(
                             "MADV_FREE makes a whole, unlocked folio lazyfree exactly if nobody else has it, or only through dirty PTEs.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
-                    .checkedOnSteps((step, checks) -> {
-                        // MADV_FREE is two operations: LazyFree.Mark for small folios, and Batch.Free for large ones.
-                        if (step.op() instanceof LazyFree.Mark advice) {
-                            checkAdvice(step, advice.mm(), advice.va(), /* large= */ false, checks);
-                        } else if (step.op() instanceof Batch.Free advice) {
-                            checkAdvice(step, advice.mm(), advice.va(), /* large= */ true, checks);
-                        }
-                    }));
+                    .checkedOnSteps(SharingInvariants::checkMadvFree));
 
     private SharingInvariants() {}
 
@@ -97,20 +89,26 @@ final class SharingInvariants {
         }
     }
 
-    /**
-     * Checks the result of {@code MADV_FREE} on an unlocked folio that is not lazyfree yet.
-     *
-     * @param large true for the operation that acts only on large folios; the other acts only on small folios
-     */
-    private static void checkAdvice(TakenStep step, MmId mm, Va va, boolean large, Checks checks) {
+    private static void checkMadvFree(TakenStep step, Checks checks) {
+        if (step.op() instanceof LazyFree.Mark advice) {
+            checkLazyFreeFlag(step, advice.mm(), advice.va(), /* isForLargeFolios= */ false, checks);
+        } else if (step.op() instanceof Batch.Free advice) {
+            checkLazyFreeFlag(step, advice.mm(), advice.va(), /* isForLargeFolios= */ true, checks);
+        }
+    }
+
+    /** The model has one {@code MADV_FREE} operation for small folios, and one for large. Each ignores the others. */
+    private static void checkLazyFreeFlag(TakenStep step, MmId mm, Va va, boolean isForLargeFolios, Checks checks) {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
-        if (page != null && !m.folio(page).locked() && !m.folio(page).lazyFree()) {
-            boolean mustBecomeLazyFree = m.folio(page).large() == large
-                    && (!hasOtherOwner(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
-            checks.expect(
-                    !step.after().free(page) && step.after().folio(page).lazyFree() == mustBecomeLazyFree, mm, va);
+        if (page == null || m.folio(page).locked() || m.folio(page).lazyFree()) {
+            return;
         }
+        boolean hasRightSize = m.folio(page).large() == isForLargeFolios;
+        boolean mustBecomeLazyFree =
+                hasRightSize && (!isContentNeededByOthers(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
+        Machine after = step.after();
+        checks.expect(!after.free(page) && after.folio(page).lazyFree() == mustBecomeLazyFree, mm, va);
     }
 
     /**
@@ -128,29 +126,36 @@ final class SharingInvariants {
         return othersAreDirty && !folio.dirty() && !folio.cached() && !folio.ksm();
     }
 
-    /** Whether the folio has another owner, is locked, or is referenced by a pin or by a call in progress. */
+    /** Whether anyone else needs the folio's content, or merely holds its lock or a reference. */
     private static boolean hasOtherUser(Machine m, MmId mm, Pfn page) {
-        return hasOtherOwner(m, mm, page) || m.folio(page).locked() || FailureInvariants.isHeld(m, page);
+        return isContentNeededByOthers(m, mm, page)
+                || m.folio(page).locked()
+                || FolioQueries.isPinnedOrHeldByCall(m, page);
+    }
+
+    private static boolean isContentNeededByOthers(Machine m, MmId mm, Pfn page) {
+        Folio folio = m.folio(page);
+        return folio.ksm() || folio.writeback() || hasOtherMapping(m, mm, page) || hasSwapEntry(m, page);
     }
 
     /**
-     * Whether another process, a swap entry, KSM or a write to swap needs the folio's content. A second mapping of a
-     * page in the same process counts as another owner too. A former KSM page can have such a mapping.
+     * Whether another process maps the folio, or this process has more PTEs for it than it has pages. For example, a
+     * former KSM page can be mapped twice in one process.
      */
-    private static boolean hasOtherOwner(Machine m, MmId mm, Pfn page) {
-        Folio folio = m.folio(page);
+    private static boolean hasOtherMapping(Machine m, MmId mm, Pfn page) {
         Pfn head = m.head(page);
-        int ownMappings = m.mm(mm)
+        int ownPtes = m.mm(mm)
                 .ptes()
                 .count(Pte.Present.class, pte -> m.head(pte.page()).equals(head));
-        // This process, as a single owner, explains at most one PTE for each page. Any further PTE is another owner's.
-        int ptesOfOneOwner = Math.min(ownMappings, folio.pages());
-        if (folio.ksm() || folio.writeback() || m.mappingsOfFolio(page) > ptesOfOneOwner) {
-            return true;
-        }
+        int totalPtes = m.mappingsOfFolio(page);
+        return totalPtes > ownPtes || totalPtes > m.folio(page).pages();
+    }
+
+    /** Whether a swap entry refers to any slot of the page's folio. */
+    private static boolean hasSwapEntry(Machine m, Pfn page) {
         for (Pfn subpage : m.pagesOf(page)) {
             SlotId slot = m.slotOf(subpage);
-            if (slot != null && m.users(slot) > 0) { // a swap entry refers to the slot
+            if (slot != null && m.users(slot) > 0) {
                 return true;
             }
         }

@@ -15,6 +15,8 @@ import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.shmem.Pageout;
 import dev.pagetwin.spec.op.swap.LazyFree;
 import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import java.util.List;
@@ -40,31 +42,36 @@ final class SuccessInvariants {
 
     private SuccessInvariants() {}
 
-    /**
-     * Checks a step that completes a page fault. Afterwards, the PTE must permit the access. The exception is a PTE
-     * that {@code waits}: it stays {@code PROT_NONE} until a further fault has reserved memory for the page's tags.
-     *
-     * <p>{@link WritableSwapIn} completes a swap fault, and has a rule of its own. Each PTE that it installs must be
-     * writable if and only if the page is exclusive and the VMA is writable.
-     */
     private static void checkFault(TakenStep step, Checks checks) {
         PageFault fault = PageFault.of(step); // null for WritableSwapIn, and for steps that complete no fault
         if (fault != null) {
-            Machine m = step.after();
-            Pte.Mapped entry = m.alive(fault.mm()) ? m.mm(fault.mm()).mapped(fault.va()) : null;
-            boolean waits = entry instanceof Pte.Present present && present.waits();
-            Prot prot = entry == null ? Prot.NONE : entry.prot();
-            checks.expect(waits || (fault.write() ? prot.writable() : prot.readable()), fault.mm(), fault.va());
+            checkAccessIsPermitted(step.after(), fault, checks);
         } else if (step.op() instanceof WritableSwapIn) {
-            step.forChangedMms((id, old, now) -> now.ptes().forEach((va, pte) -> {
-                if (pte instanceof Pte.Present entry && !entry.waits() && old.present(va) == null) {
-                    boolean mayWrite = step.after().page(entry.page()).exclusive()
-                            && now.vmas().has(va)
-                            && now.vmas().at(va).prot().writable();
-                    checks.expect(entry.prot().writable() == mayWrite, id, va);
-                }
-            }));
+            step.forChangedMms((id, old, now) -> checkSwappedInPtes(step.after(), id, old, now, checks));
         }
+    }
+
+    /**
+     * After a fault, the PTE must permit the access. The exception is a PTE that {@code waits}: it stays
+     * {@code PROT_NONE} until a further fault has reserved memory for the page's tags.
+     */
+    private static void checkAccessIsPermitted(Machine after, PageFault fault, Checks checks) {
+        Pte.Mapped entry = after.alive(fault.mm()) ? after.mm(fault.mm()).mapped(fault.va()) : null;
+        boolean waits = entry instanceof Pte.Present present && present.waits();
+        Prot prot = entry == null ? Prot.NONE : entry.prot();
+        checks.expect(waits || (fault.write() ? prot.writable() : prot.readable()), fault.mm(), fault.va());
+    }
+
+    /** Each new PTE of a {@link WritableSwapIn} is writable exactly if its page is exclusive and its VMA writable. */
+    private static void checkSwappedInPtes(Machine after, MmId id, Mm old, Mm now, Checks checks) {
+        now.ptes().forEach((va, pte) -> {
+            if (pte instanceof Pte.Present entry && !entry.waits() && old.present(va) == null) {
+                boolean mayWrite = after.page(entry.page()).exclusive()
+                        && now.vmas().has(va)
+                        && now.vmas().at(va).prot().writable();
+                checks.expect(entry.prot().writable() == mayWrite, id, va);
+            }
+        });
     }
 
     /** Whether the operation must change the state. A {@code Batch} operation must, since it handles several PTEs. */

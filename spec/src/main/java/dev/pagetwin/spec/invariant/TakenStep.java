@@ -9,6 +9,7 @@ import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.fork.Dma;
 import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.vma.Madvise;
 import dev.pagetwin.spec.op.vma.Mremap;
@@ -16,6 +17,7 @@ import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -56,6 +58,13 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
     /** The PTE at the address after the step, or null if that PTE is not present or the process has exited. */
     Pte.@Nullable Present presentAfter(MmId mm, Va va) {
         return after.alive(mm) ? after.mm(mm).present(va) : null;
+    }
+
+    /** The page that was pinned for writing at the DMA's address before the step, or null. */
+    @Nullable
+    Pfn pageWrittenBy(Dma dma) {
+        PinnedPage pin = before.alive(dma.mm()) ? before.mm(dma.mm()).pins().get(dma.va()) : null;
+        return pin != null && pin.write() ? pin.page() : null;
     }
 
     /** Visitor for an address space before and after the step. */

@@ -14,9 +14,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A new entry counts as a <em>rewrite</em> if one thread removes a mapping of a frame and maps that frame again,
  * without dropping a spinlock in between. After an unlock, the new entry could come from an unrelated page fault.
  *
- * <p>A rewrite from a dirty to a clean entry is correct if the kernel has marked the folio dirty instead. So the
- * violation ({@link Breach}) is at first only <em>pending</em>. It is reported if a {@link MmuEvent.CleanFolio} event
- * shows that the folio is clean too.
+ * <p>For example, this sequence of events is a violation ({@link Breach}):
+ *
+ * <ol>
+ *   <li>A store clears a dirty PTE of frame 7.
+ *   <li>A store maps frame 7 with a clean PTE. That is correct if the kernel has marked the folio dirty instead, so the
+ *       violation is only <em>pending</em>.
+ *   <li>A {@link MmuEvent.CleanFolio} event shows that the folio of frame 7 is clean too. The violation is reported.
+ * </ol>
  */
 final class DirtyStateChecks {
     private final MmuChecks checks;
@@ -25,7 +30,7 @@ final class DirtyStateChecks {
     private final Map<Long, CriticalSection> sections = new HashMap<>();
 
     /** The threads that are in a system call which revokes write access but not read access, like {@code MADV_FREE}. */
-    private final Set<Long> revokingWrites = new HashSet<>();
+    private final Set<Long> threadsRevokingWrites = new HashSet<>();
 
     DirtyStateChecks(MmuChecks checks) {
         this.checks = checks;
@@ -33,90 +38,108 @@ final class DirtyStateChecks {
 
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
-            sections.computeIfAbsent(store.thread(), unused -> new CriticalSection())
-                    .store(store);
+            CriticalSection section = sections.computeIfAbsent(store.thread(), unused -> new CriticalSection());
+            section.recordIfRemoval(store);
+            section.checkIfRewrite(store);
         } else if (event instanceof MmuEvent.CleanFolio clean) {
-            CriticalSection section = sections.get(clean.thread());
-            Breach lost = section == null ? null : section.pendingBreaches.remove(clean.frame());
-            if (lost != null) {
-                checks.add(lost);
-            }
+            reportPendingBreach(clean);
         } else if (event instanceof MmuEvent.Unlocked unlock) {
             sections.remove(unlock.thread());
-        } else if (event instanceof MmuEvent.Returned returned) {
+        } else if (event instanceof MmuEvent.Returned returned) { // to user space
             sections.remove(returned.thread());
-            revokingWrites.remove(returned.thread());
+            threadsRevokingWrites.remove(returned.thread());
         } else if (event instanceof MmuEvent.Revoking call && !call.reads()) {
-            revokingWrites.add(call.thread());
+            threadsRevokingWrites.add(call.thread());
         }
     }
 
-    /** The stores of one thread since it last dropped a spinlock. */
+    private void reportPendingBreach(MmuEvent.CleanFolio clean) {
+        CriticalSection section = sections.get(clean.thread());
+        Breach breach = section == null ? null : section.pendingBreaches.remove(clean.frame());
+        if (breach != null) {
+            checks.add(breach);
+        }
+    }
+
+    /**
+     * The stores of one thread since it last dropped a spinlock. A store changes an entry from {@code was()} to
+     * {@code now()}, where null stands for an invalid entry.
+     */
     private final class CriticalSection {
         /** The stores that cleared or overwrote a mapping, by the first frame of that old mapping. */
-        private final Map<Long, Stored> removed = new HashMap<>();
+        private final Map<Long, Stored> removals = new HashMap<>();
 
         /** For each frame whose entry lost its dirty state, the violation to report if the folio is clean too. */
         private final Map<Long, Breach> pendingBreaches = new HashMap<>();
 
-        /** The size in pages of the largest removed entry. */
-        private long largestPages = 1;
+        /** The size of the largest removed mapping: 1 for a PTE, or for example 512 for a PMD. */
+        private long largestRemovalPages = 1;
 
-        void store(Stored store) {
-            Descriptor was = store.was(); // the old entry, or null if it was invalid
-            Descriptor now = store.now(); // the new entry, or null if it is invalid
+        void recordIfRemoval(Stored store) {
+            Descriptor oldPte = store.was();
             // Tables and special pages, such as the zero page, have no dirty state to keep.
-            if (was != null && !was.table() && !was.special()) {
-                removed.put(was.frame(), store);
-                largestPages = Math.max(largestPages, store.entry().pages());
-            }
-            if (now != null && !now.table()) {
-                Stored removal = findRemovalOf(now.frame());
-                Descriptor oldDescriptor = removal == null ? null : removal.was();
-                // This store is a rewrite if it overwrites the old mapping itself, or if an earlier store cleared it.
-                if (removal != null && oldDescriptor != null && (removal == store || removal.now() == null)) {
-                    checkRewrite(removal, oldDescriptor, store, now);
-                }
+            if (oldPte != null && !oldPte.table() && !oldPte.special()) {
+                removals.put(oldPte.frame(), store);
+                largestRemovalPages = Math.max(largestRemovalPages, store.entry().pages());
             }
         }
 
-        /**
-         * Returns the store that removed the mapping of this frame, or null if there is none. The removed entry may be
-         * a huge mapping that contained the frame.
-         */
+        void checkIfRewrite(Stored store) {
+            Descriptor newPte = store.now();
+            if (newPte == null || newPte.table()) {
+                return;
+            }
+            Stored removal = findRemovalOf(newPte.frame());
+            if (removal == null) {
+                return;
+            }
+            Descriptor oldPte = removal.was();
+            boolean overwritesOldPte = removal == store;
+            boolean wasOldPteCleared = removal.now() == null;
+            if (oldPte != null && (overwritesOldPte || wasOldPteCleared)) {
+                checkRewrite(removal, oldPte, store, newPte);
+            }
+        }
+
+        /** The store that removed the mapping of this frame, or a huge mapping that contained the frame; else null. */
         private @Nullable Stored findRemovalOf(long frame) {
-            if (removed.containsKey(frame)) {
-                return removed.get(frame);
+            if (removals.containsKey(frame)) {
+                return removals.get(frame);
             }
-            // Round down to a multiple of largestPages, a power of two: with 512 pages, frame 1030 gives 1024.
-            long alignedFrame = frame & -largestPages;
-            Stored hugeEntry = removed.get(alignedFrame);
-            return hugeEntry != null && hugeEntry.entry().pages() == largestPages ? hugeEntry : null;
+            // A huge mapping is aligned to its size. With 512 pages, frame 1030 lies in the mapping of frame 1024.
+            long firstFrame = frame - Math.floorMod(frame, largestRemovalPages);
+            Stored hugeRemoval = removals.get(firstFrame);
+            return hugeRemoval != null && hugeRemoval.entry().pages() == largestRemovalPages ? hugeRemoval : null;
+        }
+
+        private void checkRewrite(Stored removal, Descriptor oldPte, Stored rewrite, Descriptor newPte) {
+            if (oldPte.isPteDirty()) {
+                checks.countReached(MmuRule.DIRTY_STATE_IS_KEPT); // for coverage
+            }
+            if (newPte.isPteDirty()) {
+                pendingBreaches.remove(newPte.frame());
+                return;
+            }
+            if (!oldPte.isPteDirty()) {
+                return;
+            }
+            if (isMadvFree(removal, oldPte, rewrite, newPte) && checks.exempts(Exemption.LAZY_FREE)) {
+                return; // MADV_FREE cleans a PTE on purpose
+            }
+            Breach breach =
+                    new Breach(MmuRule.DIRTY_STATE_IS_KEPT, removal, /* shortfall= */ null, /* flush= */ null, rewrite);
+            pendingBreaches.put(newPte.frame(), breach);
         }
 
         /**
-         * Notes a pending violation if the rewrite loses the dirty state. If the new entry is dirty, cancels any
-         * violation that is pending for its frame.
-         *
-         * @param removal the store that removed the old entry, {@code was}
-         * @param store the store that writes the new entry, {@code now}
+         * {@code MADV_FREE} keeps a PTE's place, page and permissions. It clears the access flag too, before or after
+         * the dirty state. So it is recognised either by the cleared access flag, or by the thread's system call.
          */
-        private void checkRewrite(Stored removal, Descriptor was, Stored store, Descriptor now) {
-            boolean inPlace =
-                    removal.entry().equals(store.entry()) && was.hasSameMappingAs(now) && was.hasSamePermissionsAs(now);
-            // MADV_FREE cleans a PTE on purpose, which the exemption LAZY_FREE allows. It clears the access flag too,
-            // before or after. So it is recognised either by the cleared access flag, or by the thread's system call.
-            boolean isMadvFree = inPlace && (!now.young() || revokingWrites.contains(store.thread()));
-            if (was.isPteDirty()) {
-                checks.countReached(MmuRule.DIRTY_STATE_IS_KEPT);
-            }
-            if (now.isPteDirty()) {
-                pendingBreaches.remove(now.frame());
-            } else if (was.isPteDirty() && !(isMadvFree && checks.exempts(Exemption.LAZY_FREE))) {
-                Breach breach = new Breach(
-                        MmuRule.DIRTY_STATE_IS_KEPT, removal, /* shortfall= */ null, /* flush= */ null, store);
-                pendingBreaches.put(now.frame(), breach);
-            }
+        private boolean isMadvFree(Stored removal, Descriptor oldPte, Stored rewrite, Descriptor newPte) {
+            boolean changesOnlyFlags = removal.entry().equals(rewrite.entry())
+                    && oldPte.hasSameMappingAs(newPte)
+                    && oldPte.hasSamePermissionsAs(newPte);
+            return changesOnlyFlags && (!newPte.young() || threadsRevokingWrites.contains(rewrite.thread()));
         }
     }
 }

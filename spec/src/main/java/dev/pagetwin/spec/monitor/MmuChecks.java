@@ -62,14 +62,14 @@ public final class MmuChecks {
         private final MmuChecks checks;
         private final Tlb tlb;
         private final TagExposure tags;
-        private final DirtyStateChecks rewrites;
+        private final DirtyStateChecks dirtyState;
 
         /** The parameters are those of {@link MmuChecks#of}. */
         public Feed(int bbmLevel, Set<Exemption> granted) {
             checks = new MmuChecks(granted);
             tlb = new Tlb(checks, bbmLevel);
             tags = new TagExposure(checks);
-            rewrites = new DirtyStateChecks(checks);
+            dirtyState = new DirtyStateChecks(checks);
         }
 
         /** Checks the next events, and returns the results of all events so far. */
@@ -89,7 +89,7 @@ public final class MmuChecks {
         private void accept(MmuEvent event) {
             tlb.apply(event);
             tags.apply(event);
-            rewrites.apply(event);
+            dirtyState.apply(event);
         }
     }
 
@@ -134,8 +134,8 @@ public final class MmuChecks {
         }
     }
 
-    /** Records a violation. Always returns true, for use in {@code removeIf}. */
-    boolean add(Breach breach) {
+    /** Records a violation. */
+    void add(Breach breach) {
         boolean fails = breach.rule().rationale().justifiesFailure();
         if (fails && firstFailure == null) {
             firstFailure = breach;
@@ -147,7 +147,6 @@ public final class MmuChecks {
             forReview.add(breach.rule());
             breaches.add(breach);
         }
-        return true;
     }
 
     /**

@@ -50,7 +50,7 @@ final class ModelTlbs {
                         event instanceof Flushed flush && flush.agents().size() < Agent.values().length);
         List<Agent> agentsToCheck = hasPartialFlush ? List.of(Agent.values()) : List.of(Agent.CPU);
         for (Agent agent : agentsToCheck) {
-            List<MmuEvent> events = seenBy(agent, step, bounds.contPtes());
+            List<MmuEvent> events = eventsSeenBy(agent, step, bounds.contPtes());
             if (!events.isEmpty()) {
                 // The return is the deadline for all flushes of this thread, in whatever address space.
                 events.add(new Returned(FIRST_ASID, THE_THREAD));
@@ -85,7 +85,7 @@ final class ModelTlbs {
     }
 
     /** Translates the step's PTE writes to {@link MmuEvent}s, and also each flush that reaches the agent. */
-    private static List<MmuEvent> seenBy(Agent agent, List<HardwareEvent> step, int contPtes) {
+    private static List<MmuEvent> eventsSeenBy(Agent agent, List<HardwareEvent> step, int contPtes) {
         List<MmuEvent> events = new ArrayList<>();
         for (HardwareEvent event : step) {
             if (event instanceof PteWritten written) {

@@ -1,31 +1,19 @@
 package dev.pagetwin.spec.monitor;
 
-import dev.pagetwin.spec.monitor.Breach.Shortfall;
-import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
 import dev.pagetwin.spec.monitor.MmuEvent.Entry;
-import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A page table entry that was overwritten, but that a TLB may still hold. {@link Tlb} keeps one of these until the
- * entry is flushed.
+ * The old value of an overwritten page table entry, which a TLB may still hold. {@link Tlb} keeps one of these until
+ * the entry is flushed, and meanwhile asks it whether an event, such as a new PTE or a freed frame, does harm.
  *
- * <p>A complete flush has three parts, all on one CPU: a {@code DSB} that makes the store visible to table walkers, a
- * {@code TLBI} that covers the entry, and a {@code DSB} that waits for the {@code TLBI}. This class follows that
- * sequence, and remembers the best attempt so far, so that a report can say what was missing.
+ * <p>Two fields are inherited. {@code held} is the old value, a {@link Descriptor}, which maps memory or points to the
+ * next {@code table}. {@code store} is the store that overwrote it, at the place {@code store.entry()}.
  *
- * <p>An {@code Entry} is a place in a page table: its ASID, its first virtual {@code page}, and how many {@code pages}
- * it covers. A {@link Descriptor} is a valid value there, which maps memory (a <em>leaf</em>) or points to the next
- * {@code table}. {@code store.now()} is the value that the store wrote, or null if the store cleared the entry. A
- * <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which may share one TLB entry.
+ * <p>A <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which may share one TLB entry.
  */
-final class StaleTranslation {
-    /** The store that overwrote the entry. */
-    final Stored store;
-    /** The old descriptor, which the TLB may hold. */
-    final Descriptor held;
-
+final class StaleTranslation extends AwaitingFlush {
     /**
      * The first moment since the store at which no thread could run, or null if there has been none. If the store came
      * from a kernel thread, that thread was asleep at this moment, so its flush was due by then.
@@ -49,83 +37,16 @@ final class StaleTranslation {
      */
     boolean contentsKept;
 
-    /**
-     * One bit for each CPU that has run a {@code DSB} since the store. Only a {@code TLBI} of these CPUs can be part of
-     * a complete flush.
-     */
-    private int cpusPastFirstDsb;
-
-    /** What the best flush so far has lacked. */
-    private Shortfall shortfall = Shortfall.NO_TLBI;
-    /** The {@code TLBI} of that flush, or null if there has been none. */
-    private @Nullable Invalidated closestTlbi;
-
-    /** One bit for each CPU whose next full barrier completes the flush. */
-    private int cpusPastTlbi;
-
     StaleTranslation(Stored store, Descriptor held) {
-        this.store = store;
-        this.held = held;
+        super(store, held);
     }
 
-    boolean sawTlbi() {
-        return closestTlbi != null;
+    /** Whether the store made the entry invalid, instead of giving it another valid value. */
+    private boolean wasCleared() {
+        return store.now() == null;
     }
 
-    /** Applies a {@code TLBI}. The translation stays stale at least until the next barrier. */
-    void invalidate(Invalidated tlbi) {
-        Shortfall missing = shortfallOf(tlbi);
-        // A later constant of Shortfall is closer to a complete flush.
-        if (missing.compareTo(shortfall) > 0) {
-            shortfall = missing;
-            closestTlbi = tlbi;
-        }
-        boolean needsOnlyLastDsb = missing == Shortfall.NO_DSB_AFTER;
-        if (needsOnlyLastDsb) {
-            cpusPastTlbi |= bitOf(tlbi.cpu());
-        }
-    }
-
-    /**
-     * What is still missing after the {@code TLBI}. A TLB may hold each PTE of a contiguous block separately, so
-     * flushing one PTE does not flush the others.
-     */
-    private Shortfall shortfallOf(Invalidated tlbi) {
-        Entry entry = store.entry();
-        if (tlbi.asid() != Invalidated.ANY && tlbi.asid() != entry.asid()) {
-            return Shortfall.OTHER_ASID;
-        }
-        if (!tlbi.covers(entry)) {
-            return Shortfall.OTHER_ADDRESS;
-        }
-        // A TLBI may carry a hint: the size in pages of the leaves to flush. ANY means no hint. If the stale entry is a
-        // leaf, the hint must equal its size. If it points to a table, the hint must be smaller than its size.
-        boolean rightLevel = held.table() ? tlbi.hint() < entry.pages() : tlbi.hint() == entry.pages();
-        if (tlbi.hint() != Invalidated.ANY && !rightLevel) {
-            return Shortfall.OTHER_LEVEL;
-        }
-        if (held.table() && tlbi.lastLevel()) { // this TLBI flushes only leaves
-            return Shortfall.LAST_LEVEL_ONLY;
-        }
-        if (tlbi.local() && store.mayBeCachedBeyond(tlbi.cpu())) { // another CPU may hold the translation too
-            return Shortfall.LOCAL_ONLY;
-        }
-        return (cpusPastFirstDsb & bitOf(tlbi.cpu())) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
-    }
-
-    /** Applies a barrier, and returns whether that completes the flush. */
-    boolean applyBarrier(Barrier dsb) {
-        if (dsb.local() && store.mayBeCachedBeyond(dsb.cpu())) { // the barrier does not reach the other CPUs
-            return false;
-        }
-        // Any DSB can be the first of a flush. Only a full DSB, which also waits for TLBIs, can be the last.
-        cpusPastFirstDsb |= bitOf(dsb.cpu());
-        return dsb.full() && (cpusPastTlbi & bitOf(dsb.cpu())) != 0;
-    }
-
-    private static int bitOf(int cpu) {
-        return 1 << cpu;
-    }
+    // ---- A new descriptor is installed
 
     /**
      * Whether this translation conflicts with the descriptor that is now installed at {@code entry}. For the same
@@ -142,51 +63,37 @@ final class StaleTranslation {
         }
         long oldReach = staleEntry.reach(held); // in pages; a contiguous PTE reaches its whole block
         long newReach = entry.reach(installed);
-        // Each range is a power of two, aligned to its size. So they overlap exactly if both addresses lie in the same
-        // range of the larger size. With 16 pages, 33 and 47 do: they differ only in the low 4 bits, so 33 ^ 47 < 16.
-        boolean overlap = (staleEntry.page() ^ entry.page()) < Math.max(oldReach, newReach);
         Descriptor larger = oldReach > newReach ? held : installed;
-        return oldReach != newReach && overlap && !larger.table();
+        if (oldReach == newReach || larger.table()) {
+            return false;
+        }
+        // Both ranges are aligned to their size. So they overlap exactly if the smaller lies within the larger.
+        return areInSameAlignedRange(staleEntry.page(), entry.page(), Math.max(oldReach, newReach));
+    }
+
+    /** The size is a power of two. With size 16, pages 33 and 47 are both in the range 32 to 47. */
+    private static boolean areInSameAlignedRange(long page, long otherPage, long size) {
+        long differingBits = page ^ otherPage;
+        return differingBits < size;
     }
 
     /** Whether the thread cleared this contiguous block, and now maps the same frames with other permissions. */
     boolean isSetAgainBy(long thread, Descriptor installed) {
         return held.contiguous()
-                && store.now() == null
+                && wasCleared()
                 && store.thread() == thread
                 && held.hasSameMappingAs(installed)
                 && !held.hasSamePermissionsAs(installed);
     }
 
     /**
-     * Whether a system call such as munmap revokes an access that this translation allows. Only a cleared PTE counts.
-     * Entries of upper levels are left out, because the kernel skips an empty one without taking its lock.
-     */
-    boolean isRevokedBy(MmuEvent.Revoking call) {
-        Entry entry = store.entry();
-        return store.now() == null
-                && entry.asid() == call.asid()
-                && entry.pages() == 1
-                && call.first() <= entry.page()
-                && entry.page() < call.end()
-                && allowsRevokedAccess(call);
-    }
-
-    /** Whether user space can make an access through this translation that the call forbids. */
-    boolean allowsRevokedAccess(MmuEvent.Revoking call) {
-        // The call always forbids writes, and forbids reads too if reads() is set. Only a dirty descriptor lets a
-        // write through.
-        return held.user() && (call.reads() || held.dirty());
-    }
-
-    /**
      * Whether a store may make the PTE valid again before this translation is flushed. Linux does that on purpose
      * ({@link Exemption#DEFERRED_FLUSH}) if another thread has cleared the PTE, and no write can be lost.
      */
-    boolean allowsDeferredFlush(Stored fill, Descriptor installed) {
+    boolean allowsDeferredFlush(Stored newStore, Descriptor installed) {
         // A write is lost if it still goes to the old frame, while the page's contents have moved to another frame.
-        boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), installed);
-        return store.thread() != fill.thread() && store.now() == null && !losesWrites;
+        boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(newStore.entry(), installed);
+        return store.thread() != newStore.thread() && wasCleared() && !losesWrites;
     }
 
     /** Whether the old and the new descriptor lead to the same memory, so that at most the mapping size differs. */
@@ -201,32 +108,52 @@ final class StaleTranslation {
         return !held.table() && oldDistance == newDistance;
     }
 
-    /** Whether this translation reaches one of {@code count} frames from {@code first}, but the page table does not. */
-    boolean stillReaches(long first, long count) {
-        Stored latestStore = setAgain == null ? store : setAgain;
-        Descriptor now = latestStore.now(); // null if the page table entry is invalid
-        long frames = held.table() ? 1 : store.entry().pages(); // a table descriptor reaches the one frame of its table
-        return held.frame() < first + count
-                && first < held.frame() + frames
-                && (now == null || !now.hasSameMappingAs(held));
-    }
+    // ---- A system call revokes access
 
     /**
-     * Returns the violation to report when the flush has not come by the event {@code due}. Normally that is
-     * {@code NO_STALE_TRANSLATION}. If a contiguous block was set again and the stale entry permits no more than the
-     * new entry, the harm is at most a spurious fault, so the milder {@code BLOCK_FLUSHED_BEFORE_SET} is reported.
+     * Whether a system call such as munmap revokes an access that this translation allows. Only a cleared PTE counts.
+     * Entries of upper levels are left out, because the kernel skips an empty one without taking its lock.
      */
-    Breach overdueBreach(MmuEvent due) {
-        Stored refill = setAgain;
-        Descriptor now = refill == null ? null : refill.now();
-        if (refill != null && now != null && held.hasSameMappingAs(now) && held.allowsNoMoreThan(now)) {
-            return breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, refill);
-        }
-        return breach(MmuRule.NO_STALE_TRANSLATION, due);
+    boolean isRevokedBy(MmuEvent.Revoking call) {
+        Entry entry = store.entry();
+        return wasCleared()
+                && entry.asid() == call.asid()
+                && entry.pages() == 1
+                && call.first() <= entry.page()
+                && entry.page() < call.end()
+                && allowsRevokedAccess(call);
     }
 
-    /** Returns a violation of the rule by an event that came before this translation was flushed. */
-    Breach breach(MmuRule rule, MmuEvent tooEarly) {
-        return new Breach(rule, store, shortfall, closestTlbi, tooEarly);
+    /** Whether user space can make an access through this translation that the call forbids. */
+    boolean allowsRevokedAccess(MmuEvent.Revoking call) {
+        // The call always forbids writes, and forbids reads too if reads() is set. Only a dirty descriptor lets a
+        // write through.
+        return held.user() && (call.reads() || held.dirty());
+    }
+
+    // ---- A frame is reused, or the flush is overdue
+
+    /** Whether this translation reaches one of {@code count} frames from {@code first}, but the page table does not. */
+    boolean stillReaches(long first, long count) {
+        long frames = held.table() ? 1 : store.entry().pages(); // a table descriptor reaches the one frame of its table
+        boolean overlaps = held.frame() < first + count && first < held.frame() + frames;
+        Stored latestStore = setAgain == null ? store : setAgain;
+        Descriptor inPageTable = latestStore.now();
+        boolean isStillMapped = inPageTable != null && inPageTable.hasSameMappingAs(held);
+        return overlaps && !isStillMapped;
+    }
+
+    /** Returns the violation to report when the flush has not come by the deadline. */
+    Breach overdueBreach(MmuEvent deadline) {
+        Stored latestStore = setAgain;
+        if (latestStore != null && causesAtMostSpuriousFault(latestStore.now())) {
+            return breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, latestStore); // the milder rule
+        }
+        return breach(MmuRule.NO_STALE_TRANSLATION, deadline);
+    }
+
+    /** Whether the page table maps the same memory as this translation, and allows at least as much. */
+    private boolean causesAtMostSpuriousFault(@Nullable Descriptor inPageTable) {
+        return inPageTable != null && held.hasSameMappingAs(inPageTable) && held.allowsNoMoreThan(inPageTable);
     }
 }

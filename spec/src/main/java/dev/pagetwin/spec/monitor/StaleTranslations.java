@@ -13,15 +13,15 @@ import java.util.function.ToLongFunction;
 
 /**
  * The stale translations of one address space, oldest first. A stale translation is an overwritten page table entry
- * that a TLB may still hold. It is <em>retired</em>, that is, removed from here, once it is flushed or reported.
+ * that a TLB may still hold. {@link Tlb} adds one for each such entry, and removes it once it is flushed or reported.
  *
  * <p>Exit and fork make one stale translation for every PTE, so scanning the whole list for every event would take
- * quadratic time. To avoid most scans, the translations are indexed by address and by frame, and repeated events are
- * skipped.
+ * quadratic time. Two things avoid most scans of a long list: indexes by address and by frame, and the skipping of
+ * repeated events.
  */
 final class StaleTranslations {
-    /** Up to this many translations, a scan is cheaper than an index. */
-    private static final int SCAN_LIMIT = 16;
+    /** Up to this many translations, a scan is cheaper than any way to avoid it. */
+    private static final int SHORT_LIST = 16;
     /** The index by frame puts this many consecutive frames under one key. */
     private static final int FRAMES_PER_KEY = 16;
 
@@ -32,58 +32,69 @@ final class StaleTranslations {
     private final Index byFrame = new Index(stale -> stale.held.frame() / FRAMES_PER_KEY);
 
     /**
-     * The events that {@link #retire} has applied since a translation was last added, invalidated or marked idle.
-     * Applying an equal event again, such as a second barrier of the same CPU, would change nothing.
+     * The events that {@link #retire} has handled since a translation was last added, or got a TLBI or an idle moment.
+     * Handling an equal event again, such as a second barrier of the same CPU, would change nothing.
      */
-    private final Set<MmuEvent> appliedEvents = new HashSet<>();
+    private final Set<MmuEvent> handledEvents = new HashSet<>();
 
     void add(StaleTranslation stale) {
         translations.add(stale);
-        appliedEvents.clear();
+        handledEvents.clear();
     }
 
-    /** Applies a {@code TLBI}. The list is never empty here, because {@link Tlb} drops an instance once it is empty. */
+    /** Tells the translations about a {@code TLBI} instruction. */
     void invalidate(Invalidated tlbi) {
-        boolean isForThisSpace = tlbi.asid() == Invalidated.ANY
-                || tlbi.asid() == translations.get(0).store.entry().asid();
-        for (int i = translations.size() - 1; i >= 0; i--) {
-            StaleTranslation stale = translations.get(i);
-            // A TLBI for another address space flushes nothing here. A translation records it only as its first TLBI,
-            // so that a report can point to the wrong ASID. The loop runs from newest to oldest: once a translation
-            // has seen a TLBI, so have all the remaining ones.
-            if (!isForThisSpace && stale.sawTlbi()) {
-                break;
+        if (tlbi.asid() == Invalidated.ANY || tlbi.asid() == asid()) {
+            for (int i = translations.size() - 1; i >= 0; i--) {
+                translations.get(i).invalidate(tlbi);
             }
-            stale.invalidate(tlbi);
-        }
-        if (isForThisSpace) {
-            appliedEvents.clear();
+            handledEvents.clear();
+        } else {
+            recordTlbiWithWrongAsid(tlbi);
         }
     }
 
-    /** Records a moment at which no thread could run. Each translation keeps only the first such moment. */
-    void idle(MmuEvent.Idle idle) {
-        // From newest to oldest: once a translation has such a moment, so have all the remaining ones.
-        for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
-            translations.get(i).idle = idle;
-            appliedEvents.clear();
+    /** The ASID of this address space. The list is not empty, because {@link Tlb} drops an instance once it is. */
+    private int asid() {
+        return translations.get(0).store.entry().asid();
+    }
+
+    /**
+     * A TLBI for another address space flushes nothing here. But the translations that have seen no TLBI at all record
+     * it, so that a report can point to the wrong ASID. They are the newest, at the end of the list.
+     */
+    private void recordTlbiWithWrongAsid(Invalidated tlbi) {
+        for (int i = translations.size() - 1; i >= 0 && !translations.get(i).sawTlbi(); i--) {
+            translations.get(i).invalidate(tlbi);
         }
     }
 
     /**
-     * Applies an event to the translations, removes those that it retires, and returns whether none is left.
-     *
-     * @param isRetired applies the event to one translation, and returns whether to remove that translation
+     * Records a moment at which no thread could run, which is the deadline for a kernel thread's flush. Only the
+     * translations that have no such moment yet record it. They are the newest, at the end of the list.
      */
-    boolean retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
-        if (translations.size() > SCAN_LIMIT) {
-            boolean isNewEvent = appliedEvents.add(event);
+    void idle(MmuEvent.Idle idle) {
+        for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
+            translations.get(i).idle = idle;
+            handledEvents.clear();
+        }
+    }
+
+    /**
+     * Handles an event that may flush or report translations, such as a barrier, and removes those translations.
+     *
+     * @param applyEvent applies the event to one translation, and returns whether to remove that translation
+     * @return whether no translation is left
+     */
+    boolean retire(MmuEvent event, Predicate<StaleTranslation> applyEvent) {
+        if (translations.size() > SHORT_LIST) {
+            boolean isNewEvent = handledEvents.add(event);
             if (!isNewEvent) {
                 return false;
             }
         }
         // A restored translation is removed too. It is harmless, because the page table has an equivalent entry again.
-        boolean hasRemoved = translations.removeIf(stale -> stale.restored || isRetired.test(stale));
+        boolean hasRemoved = translations.removeIf(stale -> stale.restored || applyEvent.test(stale));
         if (hasRemoved) {
             byBlock.clear();
             byFrame.clear();
@@ -91,6 +102,7 @@ final class StaleTranslations {
         return translations.isEmpty();
     }
 
+    /** The translations that match, apart from restored ones. */
     List<StaleTranslation> matching(Predicate<StaleTranslation> wanted) {
         return translations.stream()
                 .filter(stale -> !stale.restored && wanted.test(stale))
@@ -100,7 +112,7 @@ final class StaleTranslations {
     /** A superset of the translations that may share a TLB entry with this page table entry. */
     List<StaleTranslation> near(Entry entry) {
         boolean isUpperLevel = entry.pages() > 1;
-        if (translations.size() <= SCAN_LIMIT || isUpperLevel) {
+        if (translations.size() <= SHORT_LIST || isUpperLevel) {
             return translations;
         }
         long block = blockNumber(entry);
@@ -109,7 +121,7 @@ final class StaleTranslations {
 
     /** A superset of the translations that lead to one of {@code frames} frames, starting at {@code frame}. */
     List<StaleTranslation> reaching(long frame, long frames) {
-        return translations.size() <= SCAN_LIMIT
+        return translations.size() <= SHORT_LIST
                 ? translations
                 : byFrame.find(translations, frame / FRAMES_PER_KEY, (frame + frames - 1) / FRAMES_PER_KEY);
     }

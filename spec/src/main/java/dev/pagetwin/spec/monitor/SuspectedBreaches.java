@@ -28,7 +28,13 @@ final class SuspectedBreaches {
     void confirm(int asid, Predicate<Breach> isConfirmed) {
         List<Breach> suspects = byAsid.get(asid);
         if (suspects != null) {
-            suspects.removeIf(breach -> isConfirmed.test(breach) && checks.add(breach));
+            suspects.removeIf(breach -> {
+                boolean confirmed = isConfirmed.test(breach);
+                if (confirmed) {
+                    checks.add(breach);
+                }
+                return confirmed;
+            });
         }
     }
 
