@@ -30,7 +30,7 @@ public class SoftOffline extends KernelPath {
         @PfnNo int destination = k.frames.migrationTo(pfn);
         // Forget the migration.
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
-        // unlock also drops the reference that migration held. That frees the old frame.
+        // Dropping the reference that migration held frees the old frame.
         k.release.unlockAndPut(pfn);
         k.release.unlockAndPut(destination);
         takeOffBuddy(pfn);

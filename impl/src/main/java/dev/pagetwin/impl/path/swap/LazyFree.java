@@ -223,7 +223,6 @@ public class LazyFree extends KernelPath {
 
     /** Whether the page has references other than its PTEs. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
         return busy || k.frames.refcount(pfn) != k.pmd.mappingReferences(pfn);
     }
 

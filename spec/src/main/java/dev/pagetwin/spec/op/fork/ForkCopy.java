@@ -46,7 +46,7 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
             return NO_SUCH_CALL;
         }
         Pte.Present entry = m.mm(mm).present(call.next());
-        // Only a page that is exclusive and pinned (staysExclusive) is copied. fork shares all other pages.
+        // Only a page that is exclusive and pinned is copied. fork shares all other pages.
         if (entry == null || !Mapping.isExclusiveAndPinned(m, entry.page())) {
             return NOT_PINNED;
         }

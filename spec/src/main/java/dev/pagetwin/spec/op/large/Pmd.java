@@ -93,7 +93,7 @@ public final class Pmd {
 
         @Override
         public Outcome step(Machine m) {
-            // A page that is exclusive and pinned (staysExclusive) must stay mapped, so it gets no migration entry.
+            // A page that is exclusive and pinned must stay mapped, so it gets no migration entry.
             boolean getsMigrationEntries =
                     freeze && !Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page());
             Machine out = getsMigrationEntries ? PmdMappings.toMigrationEntries(m, mm, va) : m;
