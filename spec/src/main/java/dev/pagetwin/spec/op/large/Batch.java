@@ -224,7 +224,7 @@ public final class Batch {
             List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ true);
             Pfn page = m.mm(mm).presentAt(va).page();
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
-            boolean hasExtraReference = busy || m.references(page) > Folios.mappings(m, page);
+            boolean hasExtraReference = busy || m.references(page) > Folios.mappingReferences(m, page);
             if (dirty || hasExtraReference) { // the discard fails, and the mapping is restored
                 Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false);
                 boolean allDirty = batch.stream()

@@ -104,7 +104,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     /** Whether the page has references besides mappings and the swap cache ({@code is_refcount_suitable}). */
     private static boolean hasExtraReference(Machine m, Pfn page) {
         int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0; // the swap cache has one per page
-        return m.references(page) > Folios.mappings(m, page) + cacheReferences;
+        return m.references(page) > Folios.mappingReferences(m, page) + cacheReferences;
     }
 
     private static Machine setLocks(Machine m, List<Pfn> pages, FolioLock lock) {

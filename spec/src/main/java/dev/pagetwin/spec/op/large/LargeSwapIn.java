@@ -168,7 +168,7 @@ public final class LargeSwapIn {
                 }
                 return Outcome.failed(Errno.EAGAIN, out);
             }
-            boolean inUse = Folios.mappings(m, page) > 0 || folio.dirty() || folio.writeback();
+            boolean inUse = Folios.mappingReferences(m, page) > 0 || folio.dirty() || folio.writeback();
             Pte.Swap entry = m.mm(mm).swap(call.va());
             boolean entryMatchesPage =
                     entry != null && entry.slot().equals(call.slot()) && Objects.equals(call.slot(), m.slotOf(page));

@@ -55,7 +55,7 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
         if (folio.cached() && (into > 0 || uneven)) { // a folio in the swap cache splits only evenly, into single pages
             return CACHED;
         }
-        if (Folios.mappings(m, page) > 0) {
+        if (Folios.mappingReferences(m, page) > 0) {
             return STILL_MAPPED;
         }
         return PmdMappings.anyRefersTo(m, page) ? PMD_MAPPED : null;

@@ -54,7 +54,7 @@ public final class Migrate {
             if (folio.writeback()) {
                 return UNDER_WRITEBACK;
             }
-            return Folios.mappings(m, page) == 0 && m.kept(page) == 0 ? NOT_MAPPED : null; // unmapped and in no cache
+            return Folios.mappingReferences(m, page) == 0 && m.kept(page) == 0 ? NOT_MAPPED : null; // unmapped and in no cache
         }
 
         @Override
@@ -103,7 +103,7 @@ public final class Migrate {
             if (m.folio(page).moved()) {
                 return MOVED;
             }
-            if (Folios.mappings(m, page) > 0) {
+            if (Folios.mappingReferences(m, page) > 0) {
                 return STILL_MAPPED;
             }
             // A pin stops Unmap only for a private page, so a shmem page may still be pinned here. It must not be

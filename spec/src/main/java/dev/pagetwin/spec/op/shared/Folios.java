@@ -29,7 +29,7 @@ public final class Folios {
     private Folios() {}
 
     /** The folio's mappings, counting a PMD mapping once ({@code folio_mapcount}). */
-    public static int mappings(Machine m, Pfn page) {
+    public static int mappingReferences(Machine m, Pfn page) {
         int countingEachPage = m.mappingsOfFolio(page);
         int tailPagesOfPmdMappings = m.mappingsWithoutRef(page);
         return countingEachPage - tailPagesOfPmdMappings;

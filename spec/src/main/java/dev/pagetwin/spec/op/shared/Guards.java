@@ -143,7 +143,7 @@ public final class Guards {
         if (rejection != null) {
             return rejection;
         }
-        return Folios.mappings(m, page) > 0 ? Rejection.STILL_MAPPED : null;
+        return Folios.mappingReferences(m, page) > 0 ? Rejection.STILL_MAPPED : null;
     }
 
     /** The PTE permits the access. */

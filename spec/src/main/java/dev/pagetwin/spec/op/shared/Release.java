@@ -86,7 +86,7 @@ public final class Release {
      */
     public static Machine putAfterUnmap(Machine m, Pfn page) {
         Machine out = m.mappings(page) > 0 ? m : m.withExclusive(page, false);
-        boolean leavesSwapCache = Folios.mappings(out, page) == 0 && canFreeSwap(out, page);
+        boolean leavesSwapCache = Folios.mappingReferences(out, page) == 0 && canFreeSwap(out, page);
         return put(leavesSwapCache ? deleteFromSwapCache(out, page) : out, page);
     }
 }

@@ -116,7 +116,7 @@ public final class LazyFree {
             Pfn page = entry.page();
             Folio folio = m.folio(page);
             boolean dirty = folio.dirty() || entry.dirty();
-            boolean hasExtraReference = busy || m.references(page) > Folios.mappings(m, page);
+            boolean hasExtraReference = busy || m.references(page) > Folios.mappingReferences(m, page);
             if (hasExtraReference || dirty) {
                 Folio kept = folio.withDirty(dirty).withLazyFree(false);
                 // Linux clears the PTE and puts it back. On arm64 that may join the folio's PTEs into a contpte block,

@@ -63,7 +63,7 @@ public final class Reclaim {
             if (m.file().holds(page)) { // a shmem page has its own steps, in Pageout
                 return FILE_BACKED;
             }
-            if (Folios.mappings(m, page) == 0) {
+            if (Folios.mappingReferences(m, page) == 0) {
                 return NOT_MAPPED;
             }
             return Folios.pins(m, page) > 0 ? PINNED : Guards.canAllocSlots(m, slot, folio.order());
