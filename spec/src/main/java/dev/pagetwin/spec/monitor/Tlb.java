@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>A {@link Descriptor} is the value of a valid entry, and a {@link Breach} is a violation of an {@link MmuRule}. An
- * {@link Exemption} is a case in which Linux breaks a rule on purpose, and {@code checks.exempts} says whether this run
+ * {@link Exemption} is a case in which Linux breaks a rule on purpose, and {@code checks.tryExempt} says if this run
  * accepts it. A stale translation is {@code restored}, and harmless, once the page table has an equivalent value again.
  * A <em>contiguous block</em> is a group of PTEs with {@code PTE_CONT}, which share one TLB entry.
  */
