@@ -42,7 +42,7 @@ final class DirtyBitChecks {
         if (now == null) {
             return false;
         }
-        return now.dirty() || (was.withoutAgeAndSoftwareDirty().equals(now) && checks.exempts(Exemption.LAZY_FREE));
+        return now.dirty() || (was.withoutAgeAndSoftwareDirty().equals(now) && checks.tryExempt(Exemption.LAZY_FREE));
     }
 
     private void checkDirtyForHardware(Stored store) {

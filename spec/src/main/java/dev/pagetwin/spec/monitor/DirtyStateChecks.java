@@ -123,7 +123,7 @@ final class DirtyStateChecks {
             if (!oldPte.isPteDirty()) {
                 return;
             }
-            if (isMadvFree(removal, oldPte, rewrite, newPte) && checks.exempts(Exemption.LAZY_FREE)) {
+            if (isMadvFree(removal, oldPte, rewrite, newPte) && checks.tryExempt(Exemption.LAZY_FREE)) {
                 return; // MADV_FREE cleans a PTE on purpose
             }
             Breach breach =

@@ -153,7 +153,7 @@ public final class MmuChecks {
      * Returns whether the exemption is granted, and if so counts one use of it. So call this only where a rule would
      * otherwise be broken.
      */
-    boolean exempts(Exemption exemption) {
+    boolean tryExempt(Exemption exemption) {
         if (!granted.contains(exemption)) {
             return false;
         }

@@ -18,7 +18,7 @@ final class StaleTranslation extends AwaitingFlush {
      * The first moment since the store at which no thread could run, or null if there has been none. If the store came
      * from a kernel thread, that thread was asleep at this moment, so its flush was due by then.
      */
-    MmuEvent.@Nullable Idle idle;
+    MmuEvent.@Nullable Idle firstIdle;
 
     /** Whether the page table has an equivalent descriptor again, so that this one does no harm. */
     boolean restored;

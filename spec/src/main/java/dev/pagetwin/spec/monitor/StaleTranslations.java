@@ -73,9 +73,9 @@ final class StaleTranslations {
      * Records a moment at which no thread could run, which is the deadline for a kernel thread's flush. Only the
      * translations that have no such moment yet record it. They are the newest, at the end of the list.
      */
-    void idle(MmuEvent.Idle idle) {
-        for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
-            translations.get(i).idle = idle;
+    void recordIdle(MmuEvent.Idle idle) {
+        for (int i = translations.size() - 1; i >= 0 && translations.get(i).firstIdle == null; i--) {
+            translations.get(i).firstIdle = idle;
             handledEvents.clear();
         }
     }

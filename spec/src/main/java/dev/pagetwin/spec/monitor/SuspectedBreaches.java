@@ -40,7 +40,7 @@ final class SuspectedBreaches {
 
     /** Ends an address space. Its suspected violations are dropped if the exemption is granted, and else reported. */
     void settle(int asid) {
-        confirm(asid, unused -> !checks.exempts(Exemption.DEAD_ASID));
+        confirm(asid, unused -> !checks.tryExempt(Exemption.DEAD_ASID));
         byAsid.remove(asid);
     }
 

@@ -110,7 +110,7 @@ final class TagExposure {
      * while it is mapped. KVM does that when a guest first reads the page.
      */
     private boolean isExemptZeroPage(@Nullable Descriptor pte) {
-        return pte != null && pte.special() && !pte.writable() && checks.exempts(Exemption.ZERO_PAGE);
+        return pte != null && pte.special() && !pte.writable() && checks.tryExempt(Exemption.ZERO_PAGE);
     }
 
     private void store(Stored store) {

@@ -81,7 +81,7 @@ final class Tlb {
             revokingCalls.end(returned, this::staleIn);
             leaveKernel(returned);
         } else if (event instanceof MmuEvent.Idle idle) { // no thread can run
-            staleByAsid.values().forEach(space -> space.idle(idle));
+            staleByAsid.values().forEach(space -> space.recordIdle(idle));
         } else if (event instanceof MmuEvent.Ended ended) { // the address space was exiting, and is now gone
             suspects.settle(ended.asid());
         }
@@ -137,7 +137,7 @@ final class Tlb {
         // LATE_BLOCK_FLUSH accepts that, provided that the flush follows later. The translation must then stay stale
         // until the flush, whatever is stored meanwhile. A non-null setAgain marks this case.
         boolean wasExemptedBefore = stale.setAgain != null;
-        if ((skipsBlockFlush && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || wasExemptedBefore) {
+        if ((skipsBlockFlush && checks.tryExempt(Exemption.LATE_BLOCK_FLUSH)) || wasExemptedBefore) {
             stale.setAgain = newStore;
             return;
         }
@@ -160,7 +160,7 @@ final class Tlb {
             return false;
         }
         boolean differsOnlyInFlags = held.withoutAgeAndSoftwareDirty().equals(now.withoutAgeAndSoftwareDirty());
-        return differsOnlyInFlags || (held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
+        return differsOnlyInFlags || (held.allowsNoMoreThan(now) && checks.tryExempt(Exemption.SPURIOUS_FAULT));
     }
 
     /** Returns the violation of break-before-make by the installed descriptor, or null. */
@@ -172,7 +172,7 @@ final class Tlb {
             if (bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed)) {
                 continue; // this CPU allows a change of size without a break
             }
-            if (stale.allowsDeferredFlush(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH)) {
+            if (stale.allowsDeferredFlush(store, installed) && checks.tryExempt(Exemption.DEFERRED_FLUSH)) {
                 continue; // another thread has cleared the PTE and will flush later, which Linux does on purpose
             }
             return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
@@ -226,7 +226,7 @@ final class Tlb {
             return returned;
         }
         boolean isOfKernelThread = !userThreads.contains(stale.store.thread());
-        return stale.store.entry().asid() == returned.asid() && isOfKernelThread ? stale.idle : null;
+        return stale.store.entry().asid() == returned.asid() && isOfKernelThread ? stale.firstIdle : null;
     }
 
     /**
