@@ -9,13 +9,12 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.Replay;
+import dev.pagetwin.checker.model.cex.Reproduction;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -111,7 +110,7 @@ class ReferenceSearchTest {
 
     private static boolean reproduces(SeededBug bug) {
         Counterexample cex = CexFiles.read(bug.file()).counterexample();
-        return new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference());
+        return Reproduction.reproducesWithHarm(cex, bug.design(), Designs.reference());
     }
 
     /** The counterexamples of bugs that the implementation once had. To add one, copy its file to that directory. */

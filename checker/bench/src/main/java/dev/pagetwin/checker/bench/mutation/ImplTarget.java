@@ -4,12 +4,11 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Replay;
+import dev.pagetwin.checker.model.cex.Reproduction;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.impl.Kernel;
 import java.util.ArrayList;
@@ -85,8 +84,7 @@ final class ImplTarget implements MutationTarget {
      * If the mutant has changed that effect, returns the bug's id.
      */
     private static @Nullable String findChangedEffect(SeededBug bug, Counterexample counterexample) {
-        Replay replay = new Replay(Run::of);
-        boolean hasSameEffect = replay.reproducesWithHarm(counterexample, bug.design(), Designs.reference());
+        boolean hasSameEffect = Reproduction.reproducesWithHarm(counterexample, bug.design(), Designs.reference());
         return hasSameEffect ? null : bug.id();
     }
 }

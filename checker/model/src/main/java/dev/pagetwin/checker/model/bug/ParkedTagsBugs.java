@@ -81,8 +81,8 @@ final class ParkedTagsBugs {
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
-                            for (int i = head; i < head + pages; i++) {
-                                restoreParkedTags(Ids.pfn(i));
+                            for (int pfn = head; pfn < head + pages; pfn++) {
+                                restoreParkedTags(Ids.pfn(pfn));
                             }
                             super.setReserved(head, pages);
                         }
@@ -92,16 +92,16 @@ final class ParkedTagsBugs {
                     .withOrigin("derived from RFC v2 and v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void parkTags(@PfnNo int pfn, byte[] packed) {}
+                        public void parkTags(@PfnNo int pfn, byte[] tags) {}
                     }),
             // Parking tags can sleep under the page table lock.
             tagStorageBug("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void parkTags(@PfnNo int pfn, byte[] packed) {
+                        public void parkTags(@PfnNo int pfn, byte[] tags) {
                             mightSleep();
-                            super.parkTags(pfn, packed);
+                            super.parkTags(pfn, tags);
                         }
                     }),
             // Parked tags are not freed with their page.
@@ -118,9 +118,9 @@ final class ParkedTagsBugs {
         }
 
         @Override
-        public void parkTags(@PfnNo int pfn, byte[] packed) {
+        public void parkTags(@PfnNo int pfn, byte[] tags) {
             frames.tryTagLock(pfn);
-            frames.writeTags(pfn, packed);
+            frames.writeTags(pfn, tags);
             frames.setTagged(pfn);
         }
     }

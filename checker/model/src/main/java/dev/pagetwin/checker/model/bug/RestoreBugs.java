@@ -44,7 +44,7 @@ final class RestoreBugs {
                     .replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {
-                            // This is false for a PROT_NONE PTE, through which no tags can be read.
+                            // A PROT_NONE PTE does not expose tags, so its page is skipped.
                             if (PteCodec.exposesTags(pte)) {
                                 super.restore(pte, slot, pfn);
                             }
@@ -63,6 +63,7 @@ final class RestoreBugs {
                     .replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
+                            // The correct method calls restore() before it frees the slot.
                             swapFree(slot);
                             if (bypass) {
                                 // A swap-in that bypasses the swap cache has claimed the slot: swapcache_clear().

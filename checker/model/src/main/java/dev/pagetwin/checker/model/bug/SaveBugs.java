@@ -38,7 +38,7 @@ final class SaveBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
-                            // This method is called after an allocation failure. Returning true reports success.
+                            // The result says whether the tags were saved.
                             return true;
                         }
                     }),

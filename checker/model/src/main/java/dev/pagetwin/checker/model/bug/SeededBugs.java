@@ -30,8 +30,10 @@ public final class SeededBugs {
                     ContpteRaceBugs.ALL,
                     BlockBugs.ALL,
                     StorageBugs.ALL,
+                    WaitingPteBugs.ALL,
                     ParkedTagsBugs.ALL,
                     SeriesBugs.ALL,
+                    TagBufferBugs.ALL,
                     ServiceBugs.ALL)
             .flatMap(List::stream)
             .sorted(Comparator.comparing(SeededBug::id))

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.bug;
 
-import static dev.pagetwin.checker.model.bug.BugBuilder.mteBug;
 import static dev.pagetwin.checker.model.bug.BugBuilder.tagStorageBug;
 
 import dev.pagetwin.checker.model.twin.Design;
@@ -15,22 +14,19 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Bugs in which the architecture's hooks misuse a resource that they get from the rest of the kernel. These bugs test
- * that the misuse is noticed. There are two such resources: buffers for tags, and blocks of dynamic tag storage. A
- * <i>block</i> is RAM that can hold the tags of several pages. The hooks <i>take</i> a block to keep tags in it, and
- * <i>release</i> it so that it can hold ordinary data again.
+ * Bugs in an architecture's hooks that manage dynamic tag storage. A <i>block</i> is RAM that can hold the tags of
+ * several pages. The hooks <i>take</i> a block from the kernel to keep tags in it, and <i>release</i> it so that it can
+ * hold ordinary data again. Each bug overrides a part of {@link CountedBlocks}, which does that correctly.
  *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to (only for {@code mteBug});
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates.
  * </ol>
  *
- * <p>{@code replacingHooks} swaps in faulty arm64 hooks for tags, which reach the kernel through {@code env()}.
- * {@code inDesign} supplies a whole faulty implementation.
+ * <p>{@code inDesign} supplies a whole faulty implementation.
  *
  * @see BugBuilder
  */
@@ -38,23 +34,6 @@ final class ServiceBugs {
     private ServiceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // A save never frees the buffer that it read the tags into.
-            mteBug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage")
-                    .replacingHooks(() -> new BufferedSave() {
-                        @Override
-                        protected boolean storeAndFree(int slot, byte[] buffer) {
-                            return putTags(slot, buffer);
-                        }
-                    }),
-            // A save copies the tags from a buffer that it has freed.
-            mteBug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags")
-                    .replacingHooks(() -> new BufferedSave() {
-                        @Override
-                        protected boolean storeAndFree(int slot, byte[] buffer) {
-                            env().freeTagStorage(buffer);
-                            return putTags(slot, buffer);
-                        }
-                    }),
             // Tag storage hooks never release a block.
             tagStorageBug("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
@@ -96,52 +75,39 @@ final class ServiceBugs {
         });
     }
 
-    /** Saves a page's tags by way of a temporary buffer from the kernel. Subclasses supply the faulty last part. */
-    private abstract static class BufferedSave extends MteSwapTags {
-        @Override
-        protected boolean saveTags(int pfn, int slot) {
-            byte[] buffer = env().allocateTagStorage();
-            if (buffer == null) {
-                return false;
-            }
-            env().readTags(pfn, buffer);
-            return storeAndFree(slot, buffer);
-        }
-
-        /** Should store the buffer's tags for the slot, and then free the buffer. Returns whether it stored them. */
-        protected abstract boolean storeAndFree(int slot, byte[] buffer);
-    }
-
     /**
      * Correct tag storage hooks, which the bugs above override. They count the pages that keep their tags in each
      * block, and release a block when the last of these pages is freed.
      */
     @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any use
     private static class CountedBlocks extends MteSwapTags implements TagStorageHooks {
+        /** The value of {@link #states} for a block that is not taken. */
+        private static final long NOT_TAKEN = 0;
+
+        /** The value of {@link #states} for a taken block without pages. Each page with tags in the block adds 1. */
+        private static final long TAKEN_BUT_UNUSED = 1;
+
         private TagStorageEnv storage;
 
-        /**
-         * The state of each block, indexed by the block's first PFN. 0 means that the block is not taken. Otherwise the
-         * value is 1 plus the number of pages that keep their tags in the block.
-         */
-        private long[] usersPlusOne;
+        /** Whether each block is taken, and by how many pages it is used. A block's index is its first PFN. */
+        private long[] states;
 
         @Override
         public void attach(TagStorageEnv services) {
             storage = services;
-            usersPlusOne = new long[storage.geometry().frames()];
+            states = new long[storage.geometry().frames()];
         }
 
         @Override
         public void reserve(int head, int pages) {
             for (int pfn = head; pfn < head + pages; pfn++) {
                 int block = storage.blockOf(pfn);
-                if (usersPlusOne[block] == 0) {
-                    usersPlusOne[block] = 1;
+                if (states[block] == NOT_TAKEN) {
+                    states[block] = TAKEN_BUT_UNUSED;
                     storage.takeBlock(block);
                     cleanData(block);
                 }
-                usersPlusOne[block]++;
+                states[block]++;
             }
         }
 
@@ -150,38 +116,39 @@ final class ServiceBugs {
             for (int pfn = head; pfn < head + pages; pfn++) {
                 cleanTags(pfn);
                 int block = storage.blockOf(pfn);
-                usersPlusOne[block]--;
-                boolean wasLastUser = usersPlusOne[block] == 1;
-                if (wasLastUser) {
+                states[block]--;
+                if (states[block] == TAKEN_BUT_UNUSED) {
                     release(block);
                 }
             }
         }
 
+        /** Discards the CPU's cached data for the block, which could overwrite tags. */
         protected void cleanData(int block) {
             storage.invalidateData(block);
         }
 
+        /** Discards the CPU's cached tags for the page, which could overwrite data. */
         protected void cleanTags(int pfn) {
             storage.invalidateTags(pfn);
         }
 
         protected void release(int block) {
-            usersPlusOne[block] = 0;
+            states[block] = NOT_TAKEN;
             storage.releaseBlock(block);
         }
 
-        /** Returns a snapshot for {@link #load}: {@link #usersPlusOne}, followed by the state of the superclass. */
+        /** Returns a snapshot for {@link #load}: {@link #states}, followed by the state of the superclass. */
         @Override
         public long[] save() {
-            return LongStream.concat(LongStream.of(usersPlusOne), LongStream.of(super.save()))
+            return LongStream.concat(LongStream.of(states), LongStream.of(super.save()))
                     .toArray();
         }
 
         @Override
         public void load(long[] saved) {
-            usersPlusOne = Arrays.copyOf(saved, usersPlusOne.length);
-            super.load(Arrays.copyOfRange(saved, usersPlusOne.length, saved.length));
+            states = Arrays.copyOf(saved, states.length);
+            super.load(Arrays.copyOfRange(saved, states.length, saved.length));
         }
     }
 }

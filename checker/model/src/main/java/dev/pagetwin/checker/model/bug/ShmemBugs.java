@@ -43,7 +43,7 @@ final class ShmemBugs {
                     .withOrigin("prevented by commit 8a84802e2a2b")
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
-                        protected void restore(int off, int slot, int pfn) {}
+                        protected void restore(int offset, int slot, int pfn) {}
                     }),
             // Zap drops the dirty bit of a shmem page.
             mteBug("shmem", "zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).replacing(Zap.class, k -> new Zap(k) {
@@ -55,21 +55,21 @@ final class ShmemBugs {
                     .withOrigin("synthetic, based on " + PatchSubjects.RESTORE_FIX)
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
-                        protected void moveToPageCache(int off, int slot, int pfn) {
-                            addToPageCache(off, pfn);
+                        protected void moveToPageCache(int offset, int slot, int pfn) {
+                            addToPageCache(offset, pfn);
                             // swap_free() and folio_free_swap() together free the slot and its saved tags.
                             k.release.swapFree(slot);
                             k.release.freeSwap(pfn);
-                            restore(off, slot, pfn);
+                            restore(offset, slot, pfn);
                         }
                     }),
             // swapoff does not restore the tags of shmem pages.
             mteBug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags")
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
-                        protected void unuseEntry(int off, int slot, int pfn) {
+                        protected void unuseEntry(int offset, int slot, int pfn) {
                             // The correct method calls restore() first.
-                            addToPageCache(off, pfn);
+                            addToPageCache(offset, pfn);
                             k.release.swapFree(slot);
                             k.release.freeSwap(pfn);
                         }
@@ -78,8 +78,8 @@ final class ShmemBugs {
             mteBug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT)
                     .replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
-                        protected boolean isStillSwapped(int off, int slot, int pfn) {
-                            // The correct method also tests that the file still has the swap entry at offset "off".
+                        protected boolean isStillSwapped(int offset, int slot, int pfn) {
+                            // The correct method also tests that the file still has the swap entry at this offset.
                             return k.frames.slot(pfn) == slot;
                         }
                     }),
@@ -87,7 +87,7 @@ final class ShmemBugs {
             mteBug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced")
                     .replacing(Punch.class, k -> new Punch(k) {
                         @Override
-                        protected void freeSwap(int off, int slot) {}
+                        protected void freeSwap(int offset, int slot) {}
                     }),
             // Hole punching leaves the page mapped.
             mteBug("shmem", "punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")

@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class ArgumentValues {
     /**
-     * Matches {@code fails-at-3} (only the third allocation fails) and {@code fails-from-3} (all from the third on).
+     * Matches the values that make a chosen memory allocation fail: {@code fails-at-3} (only the third allocation of
+     * the step fails) and {@code fails-from-3} (all from the third on). They are legal, but not in {@link #values}.
      */
     private static final Pattern FAIL_NTH = Pattern.compile("fails-(at|from)-([1-9][0-9]{0,2})");
 
@@ -27,9 +28,11 @@ public final class ArgumentValues {
     private static final Pattern DECIMAL = Pattern.compile("0|[1-9][0-9]{0,8}");
 
     private final OpKind.Arg arg;
+
     /** The legal values, in order. If the argument is optional, the last value is null, which is written "none". */
     private final List<@Nullable Object> values;
 
+    /** The values that this argument can have on a machine with these sizes. */
     public ArgumentValues(OpKind.Arg arg, Bounds bounds) {
         this.arg = arg;
         this.values = arg.domain(bounds);
@@ -62,13 +65,17 @@ public final class ArgumentValues {
         if (DECIMAL.matcher(word.text()).matches() && arg.type() != MmId.class) {
             int number = Integer.parseInt(word.text());
             for (Object value : values) {
-                boolean hasThatNumber = value instanceof Id id ? id.index() == number : Objects.equals(value, number);
-                if (hasThatNumber) {
+                if (hasNumber(value, number)) {
                     return value;
                 }
             }
         }
         return read(word);
+    }
+
+    /** Whether the value is this number, or an id with this number, as {@code v1} is for 1. */
+    private static boolean hasNumber(@Nullable Object value, int number) {
+        return value instanceof Id id ? id.index() == number : Objects.equals(value, number);
     }
 
     /** Whether the value is legal. */
@@ -86,28 +93,34 @@ public final class ArgumentValues {
         return arg.name().equals("tagalloc");
     }
 
-    /**
-     * The index in {@link #values} of the value with this text, or -1. The list can be long, so the search starts where
-     * the value probably is: for {@code v17}, near index 17. It wraps around at the end of the list.
-     */
+    /** The index in {@link #values} of the value with this text, or -1. */
     private int indexOf(String text) {
-        int trailingNumber = 0;
-        // Parse the digits at the end of the text. Any other character resets the number.
-        for (char c : text.toCharArray()) {
-            trailingNumber = Character.isDigit(c) ? 10 * trailingNumber + c - '0' : 0;
-        }
-        // Start one position early: in a list that counts from 1, the value 17 has the index 16.
-        long start = trailingNumber - 1L;
+        // The list can be long, so start near the likely place, and wrap around at the end of the list.
+        // The value 17 has index 16 in a list that starts at 1, and v17 has index 17.
+        long start = numberAtEnd(text) - 1L;
         for (int i = 0; i < values.size(); i++) {
             int index = Math.floorMod(start + i, values.size());
-            if (text(index).equals(text)) {
+            if (textAt(index).equals(text)) {
                 return index;
             }
         }
         return -1;
     }
 
-    private String text(int index) {
+    /** The number with which the text ends: 17 for "v17". Returns 0 if the text does not end with a digit. */
+    private static int numberAtEnd(String text) {
+        int number = 0;
+        for (char c : text.toCharArray()) {
+            if (Character.isDigit(c)) {
+                number = 10 * number + (c - '0');
+            } else {
+                number = 0;
+            }
+        }
+        return number;
+    }
+
+    private String textAt(int index) {
         return OpText.value(arg, values.get(index));
     }
 
@@ -119,20 +132,28 @@ public final class ArgumentValues {
         if (acceptsFailNth()) {
             return "ok, fails, fails-at-N or fails-from-N";
         }
-        boolean isRange = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
-        int nonNullValues = values.size() - (arg.nullable() ? 1 : 0);
-        String orNone = arg.nullable() ? " or none" : "";
-        if (nonNullValues == 0) {
+        int nonNullCount = values.size() - (arg.nullable() ? 1 : 0);
+        if (nonNullCount == 0) {
+            // The argument is optional, and the machine has nothing that it could name. Only the word "none" is legal.
             return "none of any kind: the bounds have no "
                     + arg.type().getSimpleName().toLowerCase(Locale.ROOT) + "s";
         }
-        if (isRange) {
-            return text(0) + (nonNullValues > 1 ? " to " + text(nonNullValues - 1) : "") + orNone;
+        boolean isNumbered = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
+        String description = isNumbered ? describeAsRange(nonNullCount) : describeAsList(nonNullCount);
+        return arg.nullable() ? description + " or none" : description;
+    }
+
+    /** Describes the first {@code count} values like "v0 to v3". */
+    private String describeAsRange(int count) {
+        return count > 1 ? textAt(0) + " to " + textAt(count - 1) : textAt(0);
+    }
+
+    /** Describes the first {@code count} values like "a, b or c". */
+    private String describeAsList(int count) {
+        StringBuilder list = new StringBuilder(textAt(0));
+        for (int i = 1; i < count; i++) {
+            list.append(i == count - 1 ? " or " : ", ").append(textAt(i));
         }
-        StringBuilder choices = new StringBuilder(text(0));
-        for (int i = 1; i < nonNullValues; i++) {
-            choices.append(i == nonNullValues - 1 ? " or " : ", ").append(text(i));
-        }
-        return choices + orNone;
+        return list.toString();
     }
 }

@@ -1,12 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.Profile.Claim;
-import dev.pagetwin.spec.Profile.Device;
-import dev.pagetwin.spec.Profile.SaveAt;
-import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
@@ -16,20 +11,19 @@ import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
 
 /**
- * Parses the two lines of a counterexample that describe the modelled machine. {@code bounds} gives the machine's
- * sizes, and {@code profile} says how its kernel and hardware behave:
+ * Parses the {@code bounds} line of a counterexample, which gives the sizes of the modelled machine:
  *
  * <pre>
  * bounds   small-mix mms=2 vas=2 pages=3 slots=2 granules=2 tags=3 data=2
- * profile  save=writeback slotcache=on device=sync
  * </pre>
  *
- * <p>The caller reads the start of each line, including the configuration's name ({@code small-mix}). The methods here
- * read the {@code key=value} words. A file of hand-written steps can have the same two lines.
+ * <p>The caller reads the start of the line, including the configuration's name ({@code small-mix}). The methods here
+ * read the {@code key=value} words. A file of hand-written steps can have the same line. A {@link Bounds} also includes
+ * a {@link Profile}, which comes from the next line; {@link ProfileReader} parses that.
  */
 public final class BoundsReader {
     /**
-     * The keys of the {@code bounds} field, in the order in which they must come. The keys after "data" are optional.
+     * The keys of the {@code bounds} line, in the order in which they must come. The keys after "data" are optional.
      */
     public static final List<String> SIZE_KEYS = List.of(
             "mms",
@@ -46,9 +40,6 @@ public final class BoundsReader {
             "ratio",
             "regions");
 
-    /** The keys of the {@code profile} field, in the order in which they must come. The last three are optional. */
-    public static final List<String> PROFILE_KEYS = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
-
     private static final int MAX_GRANULES = 4096;
 
     /** The most values that a tag, or a page's data, can have. */
@@ -56,19 +47,13 @@ public final class BoundsReader {
 
     private static final int MAX_CONT_PTES = 1024;
 
-    private static final int MAX_OFFSETS = 1024;
+    private static final int MAX_SHMEM_PAGES = 1024;
 
     /** The most data pages whose tags one page of tag storage can hold. */
     private static final int MAX_RATIO = 64;
 
     /**
-     * The values that {@code claim=} may have. With dynamic tag storage, that key says when RAM is reserved for tags.
-     * The default, {@code ON_DEMAND}, is written by leaving the key out.
-     */
-    private static final Claim[] NON_DEFAULT_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
-
-    /**
-     * The numbers of a {@code bounds} field.
+     * The numbers of a {@code bounds} line.
      *
      * @param mms the number of processes
      * @param vas the number of pages in an address space
@@ -115,26 +100,37 @@ public final class BoundsReader {
         return sizes.toBounds(profile).withRegions(readRegions(words, sizes));
     }
 
-    /** Reads the numbers of a {@code bounds} field. */
+    /** Reads the numbers of a {@code bounds} line. */
     static Sizes readSizes(WordCursor words) throws CexException {
-        int mms = nextSizeValue(words, "mms").parseNumber(1, Bounds.MAX_MMS);
-        int vas = nextSizeValue(words, "vas").parseNumber(1, Va.MAX);
-        int pages = nextSizeValue(words, "pages").parseNumber(1, Pfn.MAX);
-        int slots = nextSizeValue(words, "slots").parseNumber(1, SlotId.MAX);
-        int granules = nextSizeValue(words, "granules").parseNumber(1, MAX_GRANULES);
-        int tags = nextSizeValue(words, "tags").parseNumber(1, MAX_VALUES);
-        int data = nextSizeValue(words, "data").parseNumber(1, MAX_VALUES);
-        // An optional size that is left out means no shmem pages, no large folios, one swap device, or no contpte.
-        int offsets =
-                words.nextHasKey("offsets") ? nextSizeValue(words, "offsets").parseNumber(1, MAX_OFFSETS) : 0;
-        int order = words.nextHasKey("order") ? nextSizeValue(words, "order").parseNumber(1, maxOrder(pages)) : 0;
-        int devices = words.nextHasKey("devices") ? parseDeviceCount(nextSizeValue(words, "devices"), slots, order) : 1;
-        int cont = words.nextHasKey("cont") ? parseContPtes(nextSizeValue(words, "cont")) : 0;
+        int mms = nextValue(words, "mms").parseNumber(1, Bounds.MAX_MMS);
+        int vas = nextValue(words, "vas").parseNumber(1, Va.MAX);
+        int pages = nextValue(words, "pages").parseNumber(1, Pfn.MAX);
+        int slots = nextValue(words, "slots").parseNumber(1, SlotId.MAX);
+        int granules = nextValue(words, "granules").parseNumber(1, MAX_GRANULES);
+        int tags = nextValue(words, "tags").parseNumber(1, MAX_VALUES);
+        int data = nextValue(words, "data").parseNumber(1, MAX_VALUES);
+
+        int offsets = 0;
+        if (words.nextHasKey("offsets")) {
+            offsets = nextValue(words, "offsets").parseNumber(1, MAX_SHMEM_PAGES);
+        }
+        int order = 0;
+        if (words.nextHasKey("order")) {
+            order = nextValue(words, "order").parseNumber(1, maxOrder(pages));
+        }
+        int devices = 1;
+        if (words.nextHasKey("devices")) {
+            devices = parseDeviceCount(nextValue(words, "devices"), slots, order);
+        }
+        int cont = 0;
+        if (words.nextHasKey("cont")) {
+            cont = parseContPtes(nextValue(words, "cont"));
+        }
         return new Sizes(mms, vas, pages, slots, granules, tags, data, offsets, order, devices, cont);
     }
 
-    /** Reads the next word of a {@code bounds} field, which must be {@code key=value}, and returns the value. */
-    private static Word nextSizeValue(WordCursor words, String key) throws CexException {
+    /** Reads the next word of a {@code bounds} line, which must be {@code key=value}, and returns the value. */
+    private static Word nextValue(WordCursor words, String key) throws CexException {
         return words.nextValue(SIZE_KEYS, SIZE_KEYS.indexOf(key));
     }
 
@@ -177,8 +173,8 @@ public final class BoundsReader {
             words.requireEndOfLine();
             return List.of();
         }
-        int ratio = nextSizeValue(words, "ratio").parseNumber(1, MAX_RATIO);
-        Word word = nextSizeValue(words, "regions");
+        int ratio = nextValue(words, "ratio").parseNumber(1, MAX_RATIO);
+        Word word = nextValue(words, "regions");
         words.requireEndOfLine();
         try {
             List<Region> regions = RegionText.parse(word.text(), ratio, sizes.pages());
@@ -193,44 +189,8 @@ public final class BoundsReader {
     }
 
     /**
-     * Parses the settings of a {@code profile} field.
-     *
-     * @throws CexException if a setting is missing or malformed
-     */
-    public static Profile readProfile(WordCursor words) throws CexException {
-        // "save" says when tags are saved for swap, and "device" says whether the swap device is synchronous.
-        SaveAt save = FieldCursor.parseChoice(nextProfileValue(words, "save"), SaveAt.values(), ValueText::text);
-        String slotCache =
-                FieldCursor.parseChoice(nextProfileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
-        Device device = FieldCursor.parseChoice(nextProfileValue(words, "device"), Device.values(), ValueText::text);
-        // With "scrub", the kernel zeroes the tags of every new page.
-        boolean scrub = words.nextHasKey("scrub");
-        if (scrub) {
-            // Only check the value. "on" is the only legal value, since "off" is written by leaving the key out.
-            FieldCursor.parseChoice(nextProfileValue(words, "scrub"), new String[] {"on"}, text -> text);
-        }
-        // Only claim= and cpu= can follow. An unknown word is parsed as claim=, which then reports the error.
-        boolean expectsClaim = words.hasMore() && !words.nextHasKey("cpu");
-        Claim claim = Claim.ON_DEMAND;
-        if (expectsClaim) {
-            claim = FieldCursor.parseChoice(nextProfileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text);
-        }
-        Cpu cpu = Cpu.DEFAULT;
-        if (words.nextHasKey("cpu")) {
-            cpu = FieldCursor.parseChoice(nextProfileValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text);
-        }
-        words.requireEndOfLine();
-        return new Profile(save, slotCache.equals("on"), device, scrub, claim, cpu);
-    }
-
-    /** Reads the next word of a {@code profile} field, which must be {@code key=value}, and returns the value. */
-    private static Word nextProfileValue(WordCursor words, String key) throws CexException {
-        return words.nextValue(PROFILE_KEYS, PROFILE_KEYS.indexOf(key));
-    }
-
-    /**
-     * Refuses a machine that has both scrub=on and regions. With scrub=on the kernel zeroes the tags of every new page,
-     * but with regions a new page may have no storage for its tags yet.
+     * Refuses a machine that has regions, and whose profile says scrub=on. With scrub=on the kernel zeroes the tags of
+     * every new page, but with regions a new page may have no storage for its tags yet.
      *
      * @throws CexException for such a machine; the error points at the word {@code place}
      */

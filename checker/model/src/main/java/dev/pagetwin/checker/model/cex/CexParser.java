@@ -9,11 +9,13 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Parses a counterexample file. The parser is strict, except for the spacing between columns. A file has a header, the
@@ -49,9 +51,7 @@ import java.util.regex.Pattern;
  * implementation is wrong, and the differences from the specification. The optional {@code harm} says what a program
  * would notice, and the optional {@code why} gives the cause. {@link Counterexample} explains the other fields.
  *
- * <p>The parser reads through three cursors. {@link LineCursor} moves through the lines, and {@link WordCursor} through
- * the words of one line. {@link FieldCursor} knows the fixed order of the fields, so its methods take no field name.
- * {@code word.unexpected(expected)} makes an error that says which word was found and what was expected.
+ * <p>{@code word.unexpected(expected)} makes an error that says which word was found, and what was expected.
  */
 public final class CexParser {
     /** Matches the {@code harm} field. The groups are the step, the violated property, and a sentence. */
@@ -62,6 +62,15 @@ public final class CexParser {
 
     /** The machine of a counterexample: the name of its configuration (the preset), and its sizes and settings. */
     private record PresetAndBounds(String preset, Bounds bounds) {}
+
+    /**
+     * What the last section of the file says.
+     *
+     * @param failingStep the number, from 1, of the step that {@code diverge} names
+     * @param impact the harm, and the steps after the failing step that lead to it; null without a {@code harm} field
+     * @param why the cause, or empty
+     */
+    private record Footer(int failingStep, List<Difference> differences, @Nullable End impact, String why) {}
 
     private CexParser(LineCursor lines) {
         this.lines = lines;
@@ -75,37 +84,23 @@ public final class CexParser {
     private Counterexample readFile() throws CexException {
         readVersion();
 
-        // The header. Each string argument describes the expected value, for an error message.
-        String id = fields.readName("an id");
-        String title = fields.readFreeText("a title");
-        String design = fields.readDesignName();
-        String bug = fields.readName("the id of a bug, or none");
+        String id = fields.readName("id", /* expected= */ "an id");
+        String title = fields.readFreeText("title", /* expected= */ "a title");
+        String design = fields.readDesignName("design");
+        String bug = fields.readName("bug", /* expected= */ "the id of a bug, or none");
         PresetAndBounds machine = readBoundsAndProfile();
-        Compare compare = fields.readChoice(Compare.values(), ValueText::text);
-        // The field "verdict".
-        FailureClass failure = fields.readChoice(FailureClass.values(), FailureClass::verdict);
-        List<String> broken = readBrokenProperties();
+        Compare compare = fields.readChoice("compare", Compare.values(), ValueText::text);
+        FailureClass verdict = fields.readChoice("verdict", FailureClass.values(), FailureClass::verdict);
+        List<String> brokenProperties = readBrokenProperties();
         Minimal minimal = readMinimal();
-        String source = fields.readFreeText("a source");
+        String source = fields.readFreeText("source", /* expected= */ "a source");
         readSeparator();
 
-        // The steps.
-        StepReader reader = new StepReader(machine.bounds());
-        List<String> description = reader.readDescription(lines);
-        List<Step> steps = reader.readSteps(lines);
+        StepReader stepReader = new StepReader(machine.bounds());
+        List<String> description = stepReader.readDescription(lines);
+        List<Step> steps = stepReader.readSteps(lines);
 
-        // The footer.
-        int failingStep = readFailingStep(steps.size());
-        List<Difference> differences = DifferenceReader.readDifferences(lines);
-        boolean hasHarm = fields.hasOptionalField();
-        End end = null;
-        if (hasHarm) {
-            // A program may notice the failure only after further steps. An End holds those steps and the harm.
-            List<Step> stepsAfterFailure = steps.subList(failingStep, steps.size());
-            end = new End(stepsAfterFailure, readHarm(steps.size()));
-        }
-        boolean hasWhy = !lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
-        String why = hasWhy ? fields.readFreeText("the root cause in a sentence") : "";
+        Footer footer = readFooter(steps);
         readSeparator();
         lines.requireEndOfFile();
         return new Counterexample(
@@ -119,48 +114,47 @@ public final class CexParser {
                 minimal,
                 source,
                 description,
-                steps.subList(0, failingStep),
-                new Divergence(failure, failingStep, differences, broken),
-                end,
-                why);
-    }
-
-    /** Reads the field {@code bounds}, which has the preset and the sizes, and then the field {@code profile}. */
-    private PresetAndBounds readBoundsAndProfile() throws CexException {
-        WordCursor words = fields.next();
-        Word presetWord = words.next();
-        String preset = FieldCursor.parsePresetName(presetWord);
-        BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
-        // The line may end with the regions of RAM that hold tags.
-        List<Region> regions = BoundsReader.readRegions(words, sizes);
-        WordCursor profileWords = fields.next();
-        Bounds bounds = sizes.toBounds(BoundsReader.readProfile(profileWords)).withRegions(regions);
-        // The setting scrub=on, which zeroes the tags of every new page, cannot be combined with regions.
-        BoundsReader.requireStorageForScrub(bounds, presetWord);
-        return new PresetAndBounds(preset, bounds);
+                steps.subList(0, footer.failingStep()),
+                new Divergence(verdict, footer.failingStep(), footer.differences(), brokenProperties),
+                footer.impact(),
+                footer.why());
     }
 
     /** Reads the first line. Text after the version is a comment. */
     private void readVersion() throws CexException {
         String expected = "'cex " + CexPrinter.VERSION + "', as a counterexample begins";
         WordCursor words = lines.next(expected).words();
-        Word head = words.next();
-        boolean isIndented = head.offset() > 0;
-        if (!head.is("cex") || isIndented) {
-            throw head.unexpected(expected);
+        Word firstWord = words.next();
+        boolean isIndented = firstWord.offset() > 0;
+        if (!firstWord.is("cex") || isIndented) {
+            throw firstWord.unexpected(expected);
         }
         Word version = words.next();
         if (!version.is(String.valueOf(CexPrinter.VERSION))) {
-            String newest = "version " + CexPrinter.VERSION + ", which this tool reads";
+            String supported = "version " + CexPrinter.VERSION + ", which this tool reads";
             throw version.isEndOfLine()
-                    ? version.unexpected(newest)
-                    : version.unexpected("version " + version.quoted(), newest);
+                    ? version.unexpected(supported)
+                    : version.unexpected("version " + version.quoted(), supported);
         }
+    }
+
+    /** Reads the field {@code bounds}, which has the preset and the sizes, and then the field {@code profile}. */
+    private PresetAndBounds readBoundsAndProfile() throws CexException {
+        WordCursor words = fields.read("bounds");
+        Word presetWord = words.next();
+        String preset = FieldCursor.parsePresetName(presetWord);
+        BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
+        // The line may end with the regions of RAM that hold tags.
+        List<Region> regions = BoundsReader.readRegions(words, sizes);
+        Profile profile = ProfileReader.read(fields.read("profile"));
+        Bounds bounds = sizes.toBounds(profile).withRegions(regions);
+        BoundsReader.requireStorageForScrub(bounds, presetWord);
+        return new PresetAndBounds(preset, bounds);
     }
 
     /** Reads the {@code breaks} field: "none", or the names of the violated properties, separated by commas. */
     private List<String> readBrokenProperties() throws CexException {
-        WordCursor words = fields.next();
+        WordCursor words = fields.read("breaks");
         Word word = words.next();
         if (word.is("none")) {
             words.requireEndOfLine();
@@ -191,7 +185,7 @@ public final class CexParser {
 
     /** Reads the {@code minimal} field, which says how far the counterexample was shrunk. */
     private Minimal readMinimal() throws CexException {
-        Word phrase = fields.next().restAsPhrase();
+        Word phrase = fields.read("minimal").restAsPhrase();
         Minimal minimal = Minimal.parse(phrase.text());
         if (minimal == null) {
             throw phrase.unexpected("such as '9 of 41 steps, no step can be dropped' or '9 steps, shortest possible'");
@@ -206,21 +200,35 @@ public final class CexParser {
         }
     }
 
+    private Footer readFooter(List<Step> steps) throws CexException {
+        int failingStep = readFailingStep(steps.size());
+        List<Difference> differences = DifferenceReader.readDifferences(lines);
+        End impact = null;
+        if (fields.isNext("harm")) {
+            List<Step> stepsAfterFailure = steps.subList(failingStep, steps.size());
+            impact = new End(stepsAfterFailure, readHarm(steps.size()));
+        }
+        boolean hasWhy = !lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
+        String why = hasWhy ? fields.readFreeText("why", /* expected= */ "the root cause in a sentence") : "";
+        return new Footer(failingStep, differences, impact, why);
+    }
+
     /**
      * Reads the {@code diverge} field, and returns the number of the failing step. Without a {@code harm} field, that
      * must be the last step. With a {@code harm} field it may be any step, and the steps after it lead to the harm.
      */
     private int readFailingStep(int lastStep) throws CexException {
-        WordCursor words = fields.next();
+        WordCursor words = fields.read("diverge");
         Word step = words.next();
         if (!step.is("step")) {
             throw step.unexpected("step " + lastStep);
         }
         Word number = words.next();
-        boolean hasHarm = lines.hasField("harm");
-        int failingStep = hasHarm ? number.parseNumber(1, lastStep) : lastStep;
-        if (!number.is(String.valueOf(failingStep))) {
-            throw number.unexpected(failingStep + ", the last step");
+        int failingStep = lastStep;
+        if (lines.hasField("harm")) {
+            failingStep = number.parseNumber(1, lastStep);
+        } else if (!number.is(String.valueOf(lastStep))) {
+            throw number.unexpected(lastStep + ", the last step");
         }
         words.requireEndOfLine();
         return failingStep;
@@ -228,7 +236,7 @@ public final class CexParser {
 
     /** Reads the {@code harm} field, which must name the last step. */
     private Harm readHarm(int lastStep) throws CexException {
-        Word phrase = fields.next().restAsPhrase();
+        Word phrase = fields.read("harm").restAsPhrase();
         Matcher parts = HARM.matcher(phrase.text());
         boolean namesLastStep = parts.matches() && String.valueOf(lastStep).equals(parts.group(1));
         boolean isValid = namesLastStep

@@ -46,16 +46,16 @@ public final class CexPrinter {
     private CexPrinter() {}
 
     static String print(Counterexample cex) {
-        return String.join("\n", afterPrinting(cex).lines) + "\n";
+        return String.join("\n", printerWithTextOf(cex).lines) + "\n";
     }
 
     /** Returns the lines on which the counterexample's file has its steps and its divergence. */
     public static LineNumbers lineNumbers(Counterexample cex) {
-        CexPrinter printer = afterPrinting(cex);
+        CexPrinter printer = printerWithTextOf(cex);
         return new LineNumbers(List.copyOf(printer.stepLines), printer.divergenceLine);
     }
 
-    private static CexPrinter afterPrinting(Counterexample cex) {
+    private static CexPrinter printerWithTextOf(Counterexample cex) {
         CexPrinter printer = new CexPrinter();
         printer.printHeader(cex);
         printer.printLine(SECTION_SEPARATOR);
@@ -147,8 +147,7 @@ public final class CexPrinter {
         String args = OpText.args(step.op());
         String result = "= " + step.result().text();
         String row = numberAndName + pad(args, ARGUMENTS_WIDTH) + "  " + result;
-        // A row that is too wide is split into the arguments and the result. Without arguments it only loses its
-        // padding.
+        // A row that is too wide gets its result on a line of its own. If it has no arguments, it is only unpadded.
         if (row.length() <= CexLimits.WRAP_WIDTH) {
             printLine(row);
         } else if (args.isEmpty()) {
@@ -163,10 +162,9 @@ public final class CexPrinter {
         divergenceLine = nextLineNumber();
         printField("diverge", "step " + cex.divergence().step());
         printDifferences(cex.divergence().differences());
-        // The optional end says what a program would notice, perhaps only after further steps.
-        Counterexample.End end = cex.end();
-        if (end != null) {
-            Harm harm = end.harm();
+        Counterexample.End impact = cex.end();
+        if (impact != null) {
+            Harm harm = impact.harm();
             printField("harm", "step " + cex.allSteps().size() + ", " + harm.property() + ": " + harm.words());
         }
         if (!cex.why().isEmpty()) {

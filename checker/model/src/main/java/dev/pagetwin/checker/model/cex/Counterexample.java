@@ -21,24 +21,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * specification. This record is the content of a {@code .cex} file; {@link CexParser} shows an example. The constructor
  * checks that every field fits the format, so printing and parsing give the same record back.
  *
- * <p>The first difference is the <em>divergence</em>. It is often internal, such as a wrong count. The optional
- * {@link End} adds the further steps after which a program would notice it, and the {@link Harm}, such as lost tags,
- * that the program would see.
+ * <p>The first difference is the <em>divergence</em>. It is often internal, and a program notices it only later. For
+ * example, step 5 forgets to save a page's tags, and the program reads a wrong tag at step 8. Then {@code steps} holds
+ * the steps 1 to 5. The {@link End} holds the steps 6 to 8, and the {@link Harm}: the tags are lost.
  *
  * @param id the file name without its extension, in kebab case
  * @param title a one-sentence description of the bug
  * @param design the design under test
  * @param bug the id of the seeded bug, a bug that was planted in the design to test the checker; null if the unmodified
  *     design fails
- * @param preset the named configuration that the bounds came from; informational
- * @param bounds the size of the model
+ * @param preset the named configuration that the bounds came from; only for information
+ * @param bounds the sizes and settings of the modelled machine
  * @param compare what is compared after each step: the whole state, or only the results
  * @param minimal the number of steps, and what is known about whether a shorter counterexample exists
  * @param source the search that found it
  * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
- * @param steps the steps, with the specification's results
- * @param divergence the failure at the last step; its text is sanitised for the file format
- * @param end the user-visible effect, or null if none is known
+ * @param steps the steps up to the divergence, with the specification's results
+ * @param divergence the failure at the last step; the constructor cleans and shortens its text to fit the file
+ * @param end what a program would notice, or null if that is not known
  * @param why the root cause in one sentence, or empty
  */
 public record Counterexample(
@@ -66,11 +66,11 @@ public record Counterexample(
     public record Step(Op op, Result result) {}
 
     /**
-     * The user-visible effect of a divergence.
+     * What a program would notice of the divergence.
      *
-     * @param steps any further steps that are needed to expose the effect. Their results are what the specification
-     *     gives when it continues from the implementation's wrong state.
-     * @param harm the effect after the last step
+     * @param steps the steps after the divergence that lead to the harm; often none. Their results are what the
+     *     specification gives when it continues from the implementation's wrong state.
+     * @param harm the harm after the last step, such as lost tags
      */
     public record End(List<Step> steps, Harm harm) {
         public End {
@@ -78,9 +78,8 @@ public record Counterexample(
         }
 
         /**
-         * Returns an end without further steps. Its harm is what the failing step itself does. If that step does no
-         * harm yet, the end names the harm that could follow from the wrong state. Returns null if no such risk is
-         * known either.
+         * The impact without further steps: the harm that the failing step does, or else the harm that could follow
+         * from the wrong state. Returns null if neither is known.
          */
         public static @Nullable End atFailingStep(Counterexample cex, Design design) {
             End immediate = afterFurtherSteps(cex, design, /* ops= */ List.of());
@@ -91,12 +90,11 @@ public record Counterexample(
             return risk == null ? null : new End(List.of(), risk);
         }
 
-        /** Runs {@code ops} after the counterexample, up to the first user-visible effect; null if there is none. */
+        /** Runs the counterexample and then {@code ops}, until the first harm. Returns null if no harm is found. */
         public static @Nullable End afterFurtherSteps(Counterexample cex, Design design, List<Op> ops) {
-            // An ImpactRun replays the counterexample, and can then go on past the divergence. It is null, and its
-            // step() returns null, if the run has become inconclusive, so that no harm can be determined.
             ImpactRun run = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
             if (run == null) {
+                // The run was inconclusive.
                 return null;
             }
             List<Step> taken = new ArrayList<>();
@@ -107,12 +105,20 @@ public record Counterexample(
                 }
                 Result result = run.step(op);
                 if (result == null) {
+                    // The run has become inconclusive.
                     break;
                 }
                 taken.add(new Step(op, result));
             }
             Harm harm = run.harm();
             return harm == null ? null : new End(taken, harm);
+        }
+
+        /** Runs these steps again, and returns the impact that they have now. Returns null if no harm is found. */
+        @Nullable
+        End replay(Counterexample cex, Design design) {
+            List<Op> ops = steps.stream().map(Step::op).toList();
+            return ops.isEmpty() ? atFailingStep(cex, design) : afterFurtherSteps(cex, design, ops);
         }
     }
 
@@ -184,7 +190,7 @@ public record Counterexample(
         return steps;
     }
 
-    /** The operations, without their results. */
+    /** The operations of the steps up to the divergence, without their results. */
     public List<Op> ops() {
         return steps.stream().map(Step::op).toList();
     }
@@ -216,9 +222,9 @@ public record Counterexample(
         return allSteps().stream().map(Step::op).toList();
     }
 
-    /** A copy with this user-visible effect. */
+    /** A copy with this impact on a program. */
     public Counterexample withEnd(@Nullable End value) {
-        return with(copy -> copy.end = value);
+        return with(copy -> copy.impact = value);
     }
 
     /** A copy with this description and root cause. */
@@ -234,7 +240,7 @@ public record Counterexample(
         return with(copy -> copy.bug = value);
     }
 
-    /** A copy with this minimality guarantee. */
+    /** A copy with this {@code minimal} field. */
     public Counterexample withMinimal(Minimal value) {
         return with(copy -> copy.minimal = value);
     }
@@ -245,7 +251,7 @@ public record Counterexample(
     }
 
     /**
-     * A copy with the steps of another run, such as a shrunk run. The copy has no {@link End}, since the old end
+     * A copy with the steps of another run, such as a shrunk run. The copy has no {@link End}, since the old impact
      * belongs to the old steps.
      *
      * @throws IllegalArgumentException if the run did not diverge
@@ -259,7 +265,7 @@ public record Counterexample(
             copy.minimal = newMinimal;
             copy.steps = stepsOf(run);
             copy.divergence = found;
-            copy.end = null;
+            copy.impact = null;
         });
     }
 
@@ -280,7 +286,7 @@ public record Counterexample(
                 copy.description,
                 copy.steps,
                 copy.divergence,
-                copy.end,
+                copy.impact,
                 copy.why);
     }
 
@@ -294,7 +300,7 @@ public record Counterexample(
         private List<String> description = Counterexample.this.description;
         private List<Step> steps = Counterexample.this.steps;
         private Divergence divergence = Counterexample.this.divergence;
-        private @Nullable End end = Counterexample.this.end;
+        private @Nullable End impact = Counterexample.this.end;
         private String why = Counterexample.this.why;
     }
 }

@@ -33,48 +33,6 @@ public final class Counterexamples {
 
     private Counterexamples() {}
 
-    /**
-     * Returns the directory of the committed counterexamples. If the system property {@code pagetwin.root} is set, this
-     * is {@code counterexamples} below that root. Otherwise it is {@code ./counterexamples}. If that does not exist, it
-     * is the copy that is bundled in the jar.
-     */
-    public static Path directory() {
-        String root = System.getProperty("pagetwin.root");
-        Path directory = Path.of(root == null ? "" : root, "counterexamples").normalize();
-        boolean usesBundled = root == null && !Files.isDirectory(directory) && Files.isDirectory(Bundled.DIRECTORY);
-        return usesBundled ? Bundled.DIRECTORY : directory;
-    }
-
-    /** The committed counterexamples in the jar, whatever the working directory holds. */
-    public static Path bundled() {
-        return Bundled.DIRECTORY;
-    }
-
-    /**
-     * Holds the directory of the counterexamples in the jar, or beside the class files if there is no jar. This is a
-     * class of its own, so that the jar is opened only when the directory is first needed.
-     */
-    private static final class Bundled {
-        static final Path DIRECTORY = directory();
-
-        private static Path directory() {
-            try {
-                CodeSource source = Counterexamples.class.getProtectionDomain().getCodeSource();
-                URL location = source == null ? null : source.getLocation();
-                if (location == null) {
-                    throw new IOException("unknown code source");
-                }
-                Path jarOrClasses = Path.of(location.toURI());
-                // The file system of a jar stays open as long as the program runs.
-                return Files.isDirectory(jarOrClasses)
-                        ? jarOrClasses.resolve("counterexamples")
-                        : FileSystems.newFileSystem(jarOrClasses).getPath("/counterexamples");
-            } catch (URISyntaxException | IOException e) {
-                throw new IllegalStateException("cannot read the pagetwin jar", e);
-            }
-        }
-    }
-
     /** Returns the text of the file in its <em>canonical</em> form, with the standard spacing and wrapping. */
     public static String print(Counterexample cex) {
         return CexPrinter.print(cex);
@@ -88,49 +46,13 @@ public final class Counterexamples {
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
         Counterexample cex = parseFileOrMail(file, bytes);
-        // Printing pads the columns, so a file can grow when it is saved again. Refuse a file that would then exceed
-        // the limit. A small file need not be printed to find out: it would fit even if each byte grew to a full line.
+        // Printing pads the columns, so a file can grow when it is saved again. A small file is safe: it would fit
+        // even if each byte grew to a full line.
         boolean isSmallFile = bytes.length < CexLimits.MAX_FILE_BYTES / CexLimits.MAX_LINE_LENGTH;
-        int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
-        if (canonicalBytes > CexLimits.MAX_FILE_BYTES) {
-            throw new CexException(
-                    file,
-                    /* line= */ 1,
-                    /* column= */ 1,
-                    canonicalBytes + " bytes in canonical form",
-                    "at most " + CexLimits.MAX_FILE_BYTES);
+        if (!isSmallFile) {
+            requireFitsWhenPrinted(file, cex);
         }
         return cex;
-    }
-
-    /** Parses the input as a plain file. If that fails, looks for a counterexample in each part of it as an email. */
-    private static Counterexample parseFileOrMail(String file, byte[] bytes) throws CexException {
-        LineCursor lines = LineCursor.of(file, bytes);
-        CexException failure;
-        try {
-            return CexParser.parse(lines);
-        } catch (CexException e) {
-            failure = e;
-        }
-        // If no part of the email parses either, one error is thrown. For input that starts like a plain file, keep the
-        // error above. Otherwise replace it once, with the error of the first counterexample in the email.
-        boolean keepsFailure = lines.startsLikePlainFile();
-        for (String text : MimeDecoder.decode(file, bytes)) {
-            // Find a counterexample in this part of the email, and remove its quote marks. Null if there is none.
-            LineCursor unquoted = Unquoter.findCounterexample(file, text);
-            if (unquoted == null) {
-                continue;
-            }
-            try {
-                return CexParser.parse(unquoted);
-            } catch (CexException e) {
-                if (!keepsFailure) {
-                    failure = e;
-                    keepsFailure = true;
-                }
-            }
-        }
-        throw failure;
     }
 
     /**
@@ -140,6 +62,48 @@ public final class Counterexamples {
      */
     public static Counterexample parse(String file, String text) throws CexException {
         return parse(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Parses the input as a plain file. If that fails, looks for a counterexample in each part of it as an email. */
+    private static Counterexample parseFileOrMail(String file, byte[] bytes) throws CexException {
+        LineCursor lines = LineCursor.of(file, bytes);
+        CexException errorAsPlainFile;
+        try {
+            return CexParser.parse(lines);
+        } catch (CexException e) {
+            errorAsPlainFile = e;
+        }
+        CexException firstErrorInMail = null;
+        for (String part : MimeDecoder.decode(file, bytes)) {
+            LineCursor unquoted = Unquoter.findCounterexample(file, part);
+            if (unquoted == null) {
+                continue;
+            }
+            try {
+                return CexParser.parse(unquoted);
+            } catch (CexException e) {
+                if (firstErrorInMail == null) {
+                    firstErrorInMail = e;
+                }
+            }
+        }
+        // Nothing could be parsed. Report the error that fits what the input seems to be.
+        if (firstErrorInMail == null || lines.startsLikePlainFile()) {
+            throw errorAsPlainFile;
+        }
+        throw firstErrorInMail;
+    }
+
+    private static void requireFitsWhenPrinted(String file, Counterexample cex) throws CexException {
+        int canonicalBytes = toUtf8(cex).length;
+        if (canonicalBytes > CexLimits.MAX_FILE_BYTES) {
+            throw new CexException(
+                    file,
+                    /* line= */ 1,
+                    /* column= */ 1,
+                    canonicalBytes + " bytes in canonical form",
+                    "at most " + CexLimits.MAX_FILE_BYTES);
+        }
     }
 
     /**
@@ -153,7 +117,7 @@ public final class Counterexamples {
     }
 
     /**
-     * Parses a file and keeps its text, for {@link Replay}.
+     * Like {@link #load}, but also returns the file's name and text.
      *
      * @throws IOException if the file cannot be read
      * @throws CexException if the file is malformed or too long
@@ -192,5 +156,49 @@ public final class Counterexamples {
 
     private static byte[] toUtf8(Counterexample cex) {
         return print(cex).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Returns the directory of the committed counterexamples. If the system property {@code pagetwin.root} is set, this
+     * is {@code counterexamples} below that root. Otherwise it is {@code ./counterexamples}. If that does not exist, it
+     * is the copy that is bundled in the jar.
+     */
+    public static Path directory() {
+        String root = System.getProperty("pagetwin.root");
+        Path directory = Path.of(root == null ? "" : root, "counterexamples").normalize();
+        if (root != null || Files.isDirectory(directory)) {
+            return directory;
+        }
+        return Files.isDirectory(Bundled.DIRECTORY) ? Bundled.DIRECTORY : directory;
+    }
+
+    /** The committed counterexamples in the jar, whatever the working directory holds. */
+    public static Path bundled() {
+        return Bundled.DIRECTORY;
+    }
+
+    /**
+     * Holds the directory of the counterexamples in the jar, or beside the class files if there is no jar. This is a
+     * class of its own, so that the jar is opened only when the directory is first needed.
+     */
+    private static final class Bundled {
+        static final Path DIRECTORY = locate();
+
+        private static Path locate() {
+            try {
+                CodeSource source = Counterexamples.class.getProtectionDomain().getCodeSource();
+                URL location = source == null ? null : source.getLocation();
+                if (location == null) {
+                    throw new IOException("unknown code source");
+                }
+                Path jarOrClasses = Path.of(location.toURI());
+                // The file system of a jar stays open as long as the program runs.
+                return Files.isDirectory(jarOrClasses)
+                        ? jarOrClasses.resolve("counterexamples")
+                        : FileSystems.newFileSystem(jarOrClasses).getPath("/counterexamples");
+            } catch (URISyntaxException | IOException e) {
+                throw new IllegalStateException("cannot read the pagetwin jar", e);
+            }
+        }
     }
 }

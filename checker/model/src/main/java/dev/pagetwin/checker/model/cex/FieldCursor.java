@@ -7,26 +7,29 @@ import java.util.stream.Collectors;
 
 /**
  * Reads the fields of a counterexample file for the {@link CexParser}. A field is a line that begins with its name,
- * such as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next field.
+ * such as {@code design mte}. Each method that takes a {@code field} reads the next line, which must be that field. A
+ * parameter {@code expected} describes the value, for an error message.
  */
 final class FieldCursor {
+    /** The names of the fields, in the order in which a file has them. */
     static final List<String> NAMES = List.of(
             "id", "title", "design", "bug", "bounds", "profile", "compare", "verdict", "breaks", "minimal", "source",
             "diverge", "harm", "why");
 
     private final LineCursor lines;
 
-    /** The index in {@link #NAMES} of the field that comes next. */
-    private int nextIndex;
-
     FieldCursor(LineCursor lines) {
         this.lines = lines;
     }
 
-    /** The words of the next field, after its name. */
-    WordCursor next() throws CexException {
-        String name = NAMES.get(nextIndex);
-        String expected = "field " + name;
+    /** Whether the next line is this field. Reads nothing. */
+    boolean isNext(String field) {
+        return lines.nextStartsWith(field + " ");
+    }
+
+    /** Reads a field, and returns the words after its name. */
+    WordCursor read(String field) throws CexException {
+        String expected = "field " + field;
         Line line = lines.next(expected);
         WordCursor words = line.words();
         Word firstWord = words.next();
@@ -34,52 +37,37 @@ final class FieldCursor {
         if (isIndented) {
             throw line.error(0, "a space", expected);
         }
-        if (!firstWord.is(name)) {
+        if (!firstWord.is(field)) {
             int foundIndex = NAMES.indexOf(firstWord.text());
             if (foundIndex < 0) {
                 throw firstWord.unexpected(expected);
             }
-            boolean isRepeated = foundIndex < nextIndex;
+            boolean isRepeated = foundIndex < NAMES.indexOf(field);
             throw firstWord.unexpected((isRepeated ? "a second field " : "field ") + firstWord.text(), expected);
         }
-        nextIndex++;
         return words;
     }
 
-    /** Whether the file has the optional field that is due next. If not, the cursor moves on to the following name. */
-    boolean hasOptionalField() {
-        boolean present = lines.nextStartsWith(NAMES.get(nextIndex) + " ");
-        if (!present) {
-            nextIndex++;
+    /** Reads a field whose value is a name, such as {@code mprotect-drops-mte}. */
+    String readName(String field, String expected) throws CexException {
+        WordCursor words = read(field);
+        Word word = words.next();
+        if (!CexTextRules.isName(word.text())) {
+            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
-        return present;
-    }
-
-    /** Reads the next field, whose value is a name. {@code expected} describes the value, for an error message. */
-    String readName(String expected) throws CexException {
-        WordCursor words = next();
-        String name = parseName(words.next(), expected);
         words.requireEndOfLine();
-        return name;
+        return word.text();
     }
 
-    /** Reads the next field, whose value names a design (an implementation under test). */
-    String readDesignName() throws CexException {
-        WordCursor words = next();
+    /** Reads a field whose value names a design (an implementation under test). */
+    String readDesignName(String field) throws CexException {
+        WordCursor words = read(field);
         Word word = words.next();
         if (!CexTextRules.isDesignName(word.text())) {
             throw word.unexpected(
                     "the name of a design (a-z, 0-9, - and ., at most " + CexLimits.MAX_NAME_LENGTH + ")");
         }
         words.requireEndOfLine();
-        return word.text();
-    }
-
-    /** Returns the word's text, if it is a valid name. */
-    static String parseName(Word word, String expected) throws CexException {
-        if (!CexTextRules.isName(word.text())) {
-            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + CexLimits.MAX_NAME_LENGTH + ")");
-        }
         return word.text();
     }
 
@@ -92,9 +80,9 @@ final class FieldCursor {
         return word.text();
     }
 
-    /** Reads the next field, whose value is free text. */
-    String readFreeText(String expected) throws CexException {
-        Word phrase = next().restAsPhrase();
+    /** Reads a field whose value is free text. */
+    String readFreeText(String field, String expected) throws CexException {
+        Word phrase = read(field).restAsPhrase();
         if (phrase.isEndOfLine()) {
             throw phrase.unexpected(expected);
         }
@@ -109,9 +97,9 @@ final class FieldCursor {
         }
     }
 
-    /** Reads the next field, whose value is one of {@code choices}. {@code text} gives the word for each choice. */
-    <T> T readChoice(T[] choices, Function<T, String> text) throws CexException {
-        WordCursor words = next();
+    /** Reads a field whose value is one of {@code choices}. {@code text} gives the word for each choice. */
+    <T> T readChoice(String field, T[] choices, Function<T, String> text) throws CexException {
+        WordCursor words = read(field);
         T value = parseChoice(words.next(), choices, text);
         words.requireEndOfLine();
         return value;

@@ -8,11 +8,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A cursor over the lines of a counterexample file, for the {@link CexParser}. It joins each physical line, called a
- * {@link Row}, with its indented continuations into one logical {@link Line}. It rejects anything but plain text:
- * invalid UTF-8, invisible characters, tabs and trailing spaces.
+ * A cursor over the lines of a counterexample file, for the {@link CexParser}. A long line may be wrapped, and then
+ * continues on indented lines. This class calls each physical line a {@link Row}. {@link #next} joins a row and its
+ * continuations, so these two rows become one {@link Line}:
+ *
+ * <pre>
+ * title    mprotect without PROT_MTE
+ *          clears VM_MTE
+ * </pre>
+ *
+ * <p>The cursor rejects anything but plain text: invalid UTF-8, invisible characters, tabs and trailing spaces.
  */
 final class LineCursor {
     private final String file;
@@ -21,10 +29,10 @@ final class LineCursor {
     private final List<Row> rows;
 
     /**
-     * Describes the first byte that is not valid UTF-8, such as "byte 0xff". The rows hold only the text before that
-     * byte. Empty if the whole file is valid.
+     * Null if the file is valid UTF-8. Otherwise describes the first invalid byte, such as "byte 0xff". The rows stop
+     * before that byte, which is reported only when the cursor gets there.
      */
-    private final String invalidByte;
+    private final @Nullable String invalidByte;
 
     /** The index of the next row to read. */
     private int nextRow;
@@ -37,12 +45,13 @@ final class LineCursor {
      */
     record Row(String text, int number, int charactersCut) {}
 
-    private LineCursor(String file, List<Row> rows, String invalidByte) {
+    private LineCursor(String file, List<Row> rows, @Nullable String invalidByte) {
         this.file = file;
         this.rows = rows;
         this.invalidByte = invalidByte;
     }
 
+    /** A cursor over the content of a file. {@code file} is the name to use in errors. */
     static LineCursor of(String file, byte[] bytes) throws CexException {
         if (bytes.length > CexLimits.MAX_FILE_BYTES) {
             throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + CexLimits.MAX_FILE_BYTES);
@@ -55,7 +64,7 @@ final class LineCursor {
                 .onUnmappableCharacter(CodingErrorAction.REPORT)
                 .decode(in, out, true);
         boolean isValidUtf8 = !result.isError();
-        String invalidByte = isValidUtf8 ? "" : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
+        String invalidByte = isValidUtf8 ? null : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
         List<Row> rows = new ArrayList<>();
         for (String text : out.flip().toString().split("\n", -1)) {
             rows.add(new Row(text, rows.size() + 1, /* charactersCut= */ 0));
@@ -67,33 +76,42 @@ final class LineCursor {
     static LineCursor of(String file, List<Row> found) {
         List<Row> rows = new ArrayList<>(found);
         rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* charactersCut= */ 0));
-        return new LineCursor(file, rows, /* invalidByte= */ "");
+        return new LineCursor(file, rows, /* invalidByte= */ null);
     }
 
     /**
-     * Reads the next logical line: a row, and the rows that continue it. A continuation is a row that is indented by at
-     * least {@link CexLimits#COLUMN_INDENTATION} (4 spaces).
+     * Reads the next row, and joins it with the rows that continue it. Those are indented by at least 4 spaces.
      *
      * @param expected what the caller expects to read, for the error if the file has ended
      */
     Line next(String expected) throws CexException {
-        StringBuilder text = new StringBuilder();
+        Row first = takeRow(expected);
+        StringBuilder text = new StringBuilder(first.text());
+        // A piece maps a part of the joined text back to its place in the file, for error messages.
         List<Line.Piece> pieces = new ArrayList<>();
-        do {
-            Row row = takeRow(expected);
-            boolean isContinuation = !pieces.isEmpty();
-            int indentation = isContinuation ? CexTextWrapper.indentation(row.text()) : 0;
-            if (isContinuation) {
-                // A row indented by 9 or more spaces continues wrapped text, so it is joined with one space.
-                // A row indented by 4 to 8 holds the next column of a table, and columns are several spaces apart.
-                boolean startsColumn = indentation < CexLimits.FIELD_NAME_WIDTH;
-                text.append(startsColumn ? "   " : " ");
-            }
-            // A piece maps this part of the joined text back to its place in the file, for error messages.
-            pieces.add(new Line.Piece(text.length(), row.number(), row.charactersCut() + indentation));
-            text.append(row.text(), indentation, row.text().length());
-        } while (nextStartsWith(CexLimits.COLUMN_INDENTATION));
+        pieces.add(new Line.Piece(/* offset= */ 0, first.number(), first.charactersCut()));
+        while (nextStartsWith(CexLimits.COLUMN_INDENTATION)) {
+            Row continuation = takeRow(expected);
+            int indentation = CexTextWrapper.indentation(continuation.text());
+            text.append(gapBeforeContinuation(indentation));
+            pieces.add(
+                    new Line.Piece(text.length(), continuation.number(), continuation.charactersCut() + indentation));
+            text.append(continuation.text().substring(indentation));
+        }
         Line line = new Line(file, text.toString(), pieces);
+        requireNotTooLong(line);
+        return line;
+    }
+
+    /**
+     * The spaces that replace a line break. A row indented by 9 or more continues wrapped text, so one space is enough.
+     * A row indented by 4 to 8 holds the next column of a table, and columns must stay several spaces apart.
+     */
+    private static String gapBeforeContinuation(int indentation) {
+        return indentation >= CexLimits.FIELD_NAME_WIDTH ? " " : "   ";
+    }
+
+    private static void requireNotTooLong(Line line) throws CexException {
         if (CexTextRules.length(line.text()) > CexLimits.MAX_LINE_LENGTH) {
             int firstExcessOffset = line.text().offsetByCodePoints(0, CexLimits.MAX_LINE_LENGTH);
             throw line.error(
@@ -101,23 +119,15 @@ final class LineCursor {
                     "a line of " + CexTextRules.length(line.text()) + " characters",
                     "at most " + CexLimits.MAX_LINE_LENGTH);
         }
-        return line;
     }
 
     /** Consumes the next row, and checks that it is plain text that ends with a line feed. */
     private Row takeRow(String expected) throws CexException {
         Row row = rows.get(nextRow);
-        Line line = line(row);
-        boolean isLastRow = nextRow == rows.size() - 1;
-        if (isLastRow && row.text().isEmpty() && invalidByte.isEmpty()) {
-            throw line.error(0, "the end of the file", expected);
-        }
+        Line line = asLine(row);
         requireVisible(line);
-        int end = row.text().length();
-        if (isLastRow) {
-            throw invalidByte.isEmpty()
-                    ? line.error(end, "the end of the file", "a line feed at the end of the line")
-                    : line.error(end, invalidByte, "UTF-8 text");
+        if (isAtLastRow()) {
+            throw errorForMissingLineFeed(line, expected);
         }
         if (row.text().endsWith(" ")) {
             int firstTrailingSpace = row.text().stripTrailing().length();
@@ -127,7 +137,25 @@ final class LineCursor {
         return row;
     }
 
-    private Line line(Row row) {
+    /** Whether no line feed is left in the text. */
+    private boolean isAtLastRow() {
+        return nextRow == rows.size() - 1;
+    }
+
+    /** The error for text that stops at the end of this line, although the caller wants to read a whole line. */
+    private CexException errorForMissingLineFeed(Line line, String expected) {
+        int endOffset = line.text().length();
+        if (invalidByte != null) {
+            return line.error(endOffset, invalidByte, "UTF-8 text");
+        }
+        if (line.text().isEmpty()) {
+            return line.error(endOffset, "the end of the file", expected);
+        }
+        return line.error(endOffset, "the end of the file", "a line feed at the end of the line");
+    }
+
+    /** A single row as a {@link Line}, which can make errors that point into it. */
+    private Line asLine(Row row) {
         return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.charactersCut())));
     }
 
@@ -151,12 +179,12 @@ final class LineCursor {
 
     /** Requires the end of the file. */
     void requireEndOfFile() throws CexException {
-        Line line = line(rows.get(nextRow));
-        if (nextRow < rows.size() - 1 || !line.text().isEmpty()) {
+        Line line = asLine(rows.get(nextRow));
+        if (!isAtLastRow() || !line.text().isEmpty()) {
             requireVisible(line);
             throw line.words().rest().unexpected("the end of the file");
         }
-        if (!invalidByte.isEmpty()) {
+        if (invalidByte != null) {
             throw line.error(0, invalidByte, "the end of the file");
         }
     }

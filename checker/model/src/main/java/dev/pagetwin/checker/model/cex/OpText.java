@@ -9,7 +9,6 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -55,10 +54,7 @@ public final class OpText {
         return args(op, arg -> true);
     }
 
-    /**
-     * The wanted arguments as {@code name=value}. An argument is left out if it has its default value, {@code
-     * arg.implied()}, which is null if there is no default.
-     */
+    /** The wanted arguments as {@code name=value}, except those that have their default value. */
     private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
             String raceArgument = Raced.ARGUMENT + "=" + raced.race().text();
@@ -66,10 +62,15 @@ public final class OpText {
             return (args(withoutRace, wanted) + " " + raceArgument).strip();
         }
         return Ops.kindOf(op).args().stream()
-                .filter(arg -> arg.implied() == null || !Objects.equals(arg.implied(), arg.of(op)))
+                .filter(arg -> !hasDefaultValue(arg, op))
                 .filter(wanted)
                 .map(arg -> arg.name() + "=" + value(arg, arg.of(op)))
                 .collect(Collectors.joining(" "));
+    }
+
+    private static boolean hasDefaultValue(OpKind.Arg arg, Op op) {
+        Object defaultValue = arg.implied();
+        return defaultValue != null && defaultValue.equals(arg.of(op));
     }
 
     /**
@@ -80,7 +81,7 @@ public final class OpText {
         List<Id> ids = new ArrayList<>();
         Op withoutRace = Raced.withoutRace(op);
         for (OpKind.Arg arg : Ops.kindOf(withoutRace).args()) {
-            if (arg.of(withoutRace) instanceof Id id && !id.equals(arg.implied())) {
+            if (arg.of(withoutRace) instanceof Id id && !hasDefaultValue(arg, withoutRace)) {
                 ids.add(id);
             }
         }

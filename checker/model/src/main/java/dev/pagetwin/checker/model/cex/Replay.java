@@ -10,17 +10,14 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.refinement.DesignPromise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Verifies that what a counterexample file records still happens.
  *
- * <p>The file records steps that fail on a buggy <em>design</em>, a scheme for managing memory tags. The
+ * <p>The file records steps that fail on a buggy <em>design</em>, a variant of the implementation. The
  * <em>divergence</em> is the first step at which the design departs from the specification. The file may also record
  * the <em>harm</em>, which is the effect that a program would see, and further steps that lead to that harm. There are
  * three checks:
@@ -31,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>The counterexample is minimal: without any one step, the failure is gone.
  * </ol>
  *
- * <p>Each mismatch is a <em>finding</em>, a sentence for the user.
+ * <p>Each mismatch is a <em>finding</em>, a sentence for the user. {@link Reproduction} is a more lenient test.
  */
 public final class Replay {
     /** Runs operations until the first divergence, like {@code Run.of}. */
@@ -48,9 +45,8 @@ public final class Replay {
     }
 
     /**
-     * Runs the three checks, and returns the findings, each prefixed with the file name. In check 3, a shorter run has
-     * the same failure if the failure is of the same kind and still violates the recorded properties (such as
-     * invariants).
+     * Runs the three checks, and returns the findings, each prefixed with the file name. For check 3, a shorter run
+     * still fails if it gets the recorded kind of failure, and violates the recorded properties.
      *
      * @param buggy the design that should fail
      * @param reference the design that should pass
@@ -77,110 +73,37 @@ public final class Replay {
                 .toList();
     }
 
-    /**
-     * Whether the steps still give the recorded results and divergence, and pass on the reference design. This is more
-     * lenient than {@link #findings}, so that it also holds for a file that an earlier version of pagetwin has written.
-     * The current version may check more properties, describe the harm in other words, or need fewer steps.
-     */
-    public boolean reproduces(Counterexample cex, Design buggy, Design reference) {
-        Run run = runner.run(cex.bounds(), buggy, cex.compare(), cex.ops());
-        List<String> findings = new ArrayList<>();
-        checkResults(cex, run, findings);
-        checkReference(cex, reference, findings);
-        Divergence raw = run.divergence();
-        if (raw == null || !findings.isEmpty()) {
-            return false;
-        }
-        // The file holds a cleaned and shortened form of the divergence. Convert this one too, so that they compare.
-        Divergence found = DivergenceSanitiser.sanitise(raw);
-        Divergence recorded = cex.divergence();
-        return found.failure() == recorded.failure()
-                && found.step() == recorded.step()
-                && found.differences().equals(recorded.differences())
-                && stillBreaks(recorded.broken(), found.broken());
-    }
-
-    /**
-     * Whether the file {@link #reproduces}, and also still leads to the recorded harm. This must hold for files that
-     * the current version of pagetwin has written.
-     */
-    public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
-        End recorded = cex.end();
-        return reproduces(cex, buggy, reference)
-                && (recorded == null || Objects.equals(recorded, replayHarm(cex, buggy, recorded)));
-    }
-
-    /**
-     * Finds the harm that the counterexample does now. An {@link End} holds a harm, and the steps after the divergence
-     * that lead to it. This method runs the steps of {@code recorded}. If there are none, the harm is what the failing
-     * step itself does or risks.
-     *
-     * @return those steps with their present harm, or null if there is no harm
-     */
-    private static @Nullable End replayHarm(Counterexample cex, Design design, End recorded) {
-        List<Op> ops = recorded.steps().stream().map(Step::op).toList();
-        return ops.isEmpty() ? End.atFailingStep(cex, design) : End.afterFurtherSteps(cex, design, ops);
-    }
-
-    /**
-     * Whether the properties that are violated now match the recorded properties. Normally every recorded property must
-     * still be violated.
-     *
-     * <p>There is one exception. A property is either an invariant, or a {@link DesignPromise}: a guarantee that every
-     * design must give. The checker reports a broken promise only if no invariant is violated. So an invariant that was
-     * added after the file was written can hide the recorded promises. A file that records only promises therefore
-     * matches any violated invariant.
-     */
-    static boolean stillBreaks(List<String> recorded, List<String> found) {
-        List<String> promises =
-                Stream.of(DesignPromise.values()).map(DesignPromise::property).toList();
-        boolean recordsOnlyPromises = promises.containsAll(recorded);
-        boolean violatesAnInvariant = !promises.containsAll(found);
-        return found.containsAll(recorded) || (recordsOnlyPromises && violatesAnInvariant);
-    }
-
     /** Check 1: compares the run on the buggy design with the file, field by field. */
     private void checkBuggyDesign(Counterexample cex, Design design, List<String> findings) {
         Run run = runner.run(cex.bounds(), design, cex.compare(), cex.ops());
         String prefix = "on " + design.name() + ", ";
         checkResults(cex, run, findings);
-        Divergence raw = run.divergence();
-        if (raw == null) {
+        Divergence divergence = run.divergence();
+        if (divergence == null) {
             findings.add(prefix + "all steps agree; the file says: "
                     + cex.divergence().summary());
             return;
         }
-        Divergence found = DivergenceSanitiser.sanitise(raw);
-        Divergence expected = cex.divergence();
-        reportIfDifferent(
-                prefix + "verdict",
-                found.failure().verdict(),
-                expected.failure().verdict(),
-                findings);
-        reportIfDifferent(prefix + "step", found.step(), expected.step(), findings);
-        reportIfDifferent(
-                prefix + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
-        int differenceCount =
-                Math.max(found.differences().size(), expected.differences().size());
-        for (int i = 0; i < differenceCount; i++) {
-            reportIfDifferent(
-                    prefix + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
-        }
+        // The file holds a cleaned and shortened form of the divergence. Convert this one too, so that they compare.
+        checkDivergence(prefix, DivergenceSanitiser.sanitise(divergence), cex.divergence(), findings);
         checkHarm(cex, design, findings);
     }
 
-    /** Describes one of the values in which the two models differ, or returns "none" if the index is past the last. */
-    private static String difference(Divergence divergence, int index) {
-        if (index >= divergence.differences().size()) {
-            return "none";
-        }
-        var difference = divergence.differences().get(index);
-        return difference.path() + ": spec " + difference.spec() + ", impl " + difference.impl();
-    }
-
-    private static void reportIfDifferent(String field, Object found, Object recorded, List<String> findings) {
-        if (!Objects.equals(found, recorded)) {
-            findings.add(field + " is " + found + "; the file says " + recorded);
+    /** Compares the two divergences. Each finding starts with {@code prefix}. */
+    private static void checkDivergence(String prefix, Divergence found, Divergence recorded, List<String> findings) {
+        reportIfDifferent(
+                prefix + "verdict",
+                found.failure().verdict(),
+                recorded.failure().verdict(),
+                findings);
+        reportIfDifferent(prefix + "step", found.step(), recorded.step(), findings);
+        reportIfDifferent(
+                prefix + "breaks", ValueText.text(found.broken()), ValueText.text(recorded.broken()), findings);
+        int differenceCount =
+                Math.max(found.differences().size(), recorded.differences().size());
+        for (int i = 0; i < differenceCount; i++) {
+            reportIfDifferent(
+                    prefix + "difference " + (i + 1), difference(found, i), difference(recorded, i), findings);
         }
     }
 
@@ -191,6 +114,28 @@ public final class Replay {
             String found = run.results().get(i).text();
             String recorded = steps.get(i).result().text();
             reportIfDifferent("the specification's result of step " + (i + 1), found, recorded, findings);
+        }
+    }
+
+    /** Checks that the steps after the divergence do the recorded harm, and that each of them is needed for it. */
+    private static void checkHarm(Counterexample cex, Design design, List<String> findings) {
+        End recorded = cex.end();
+        if (recorded == null) {
+            return;
+        }
+        List<Op> ops = recorded.steps().stream().map(Step::op).toList();
+        End found = recorded.replay(cex, design);
+        if (!Objects.equals(recorded, found)) {
+            findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
+                    + recorded.harm().words());
+        }
+        for (int i = 0; i < ops.size(); i++) {
+            End withoutStep = End.afterFurtherSteps(cex, design, without(ops, i));
+            boolean doesSameHarm = withoutStep != null
+                    && withoutStep.harm().property().equals(recorded.harm().property());
+            if (doesSameHarm) {
+                findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
+            }
         }
     }
 
@@ -205,30 +150,6 @@ public final class Replay {
         }
     }
 
-    /** Checks that the steps after the divergence do the recorded harm, and that each of them is needed for it. */
-    private static void checkHarm(Counterexample cex, Design design, List<String> findings) {
-        End recorded = cex.end();
-        if (recorded == null) {
-            return;
-        }
-        List<Op> ops = recorded.steps().stream().map(Step::op).toList();
-        End found = replayHarm(cex, design, recorded);
-        if (!Objects.equals(recorded, found)) {
-            findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
-                    + recorded.harm().words());
-        }
-        for (int i = 0; i < ops.size(); i++) {
-            List<Op> rest = new ArrayList<>(ops);
-            rest.remove(i);
-            End withoutStep = End.afterFurtherSteps(cex, design, rest);
-            boolean doesSameHarm = withoutStep != null
-                    && withoutStep.harm().property().equals(recorded.harm().property());
-            if (doesSameHarm) {
-                findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
-            }
-        }
-    }
-
     /** Check 3: the file's count of steps is right, and the run no longer has the failure if any step is left out. */
     private void checkMinimality(Counterexample cex, Design design, FailureIdentity failure, List<String> findings) {
         reportIfDifferent(
@@ -238,13 +159,32 @@ public final class Replay {
             return;
         }
         for (int i = 0; i < cex.steps().size(); i++) {
-            List<Op> rest = new ArrayList<>(cex.ops());
-            rest.remove(i);
-            Run withoutStep = runner.run(cex.bounds(), design, cex.compare(), rest);
+            Run withoutStep = runner.run(cex.bounds(), design, cex.compare(), without(cex.ops(), i));
             boolean stillFails = failure.matches(withoutStep.divergence());
             if (stillFails) {
                 findings.add("step " + (i + 1) + " can be dropped");
             }
+        }
+    }
+
+    private static List<Op> without(List<Op> ops, int index) {
+        List<Op> rest = new ArrayList<>(ops);
+        rest.remove(index);
+        return rest;
+    }
+
+    /** Describes one of the values in which the two models differ, or returns "none" if the index is past the last. */
+    private static String difference(Divergence divergence, int index) {
+        if (index >= divergence.differences().size()) {
+            return "none";
+        }
+        var difference = divergence.differences().get(index);
+        return difference.path() + ": spec " + difference.spec() + ", impl " + difference.impl();
+    }
+
+    private static void reportIfDifferent(String field, Object found, Object recorded, List<String> findings) {
+        if (!Objects.equals(found, recorded)) {
+            findings.add(field + " is " + found + "; the file says " + recorded);
         }
     }
 }

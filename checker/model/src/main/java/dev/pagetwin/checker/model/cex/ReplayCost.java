@@ -9,25 +9,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Estimates what it costs to replay, shrink or show a counterexample, so that files that would cost too much can be
  * refused. The cost grows with the machine's size times the number of steps, and even a short file can make that
  * product large. Costs are computed, not timed, so every host accepts the same files.
- *
- * <p>Most of the time goes into comparing the two models after each step. So time is counted in <em>tag
- * comparisons</em>, of about 2 ns each. Memory is counted in <em>state elements</em>: PTEs, page frames, swap slots,
- * shmem pages and tags.
  */
 public final class ReplayCost {
-    /** The replay limit, in tag comparisons: about a minute. */
+    // ---- Time. Most of it goes into comparing the two models after each step. So the unit of time is the comparison
+    // of one tag, which takes about 2 ns.
+
+    /** The time limit of a replay: about a minute. */
     public static final long MAX_REPLAY = 30_000_000_000L;
 
-    /** The most state elements that an export of the state after every step may hold: a few hundred megabytes. */
-    public static final long MAX_RECORDED = 4_000_000;
-
-    /** The shrinking limit, in tag comparisons: about half an hour. Failures that our searches find need far less. */
+    /** The time limit for shrinking: about half an hour. Failures that our searches find need far less. */
     public static final long MAX_SHRINK = 1_000_000_000_000L;
 
-    /** The limit on operations enumerated for an exhaustive search: a few megabytes. */
-    public static final long MAX_OPERATIONS = 200_000;
-
-    /** The fixed cost of a step. This and the next two costs are in tag comparisons. */
+    /** The fixed cost of a step. */
     private static final long COST_PER_STEP = 20_000;
 
     /** The cost of comparing one PTE. */
@@ -35,6 +28,14 @@ public final class ReplayCost {
 
     /** The cost of comparing one page frame, swap slot or shmem page, without its tags. */
     private static final long COST_PER_PAGE = 40;
+
+    // ---- Memory. A state is measured in elements: its PTEs, page frames, swap slots, shmem pages and tags.
+
+    /** The most state elements that an export of the state after every step may hold: a few hundred megabytes. */
+    public static final long MAX_RECORDED = 4_000_000;
+
+    /** The most operations, each with its arguments, that an exhaustive search may list: a few megabytes. */
+    public static final long MAX_OPERATIONS = 200_000;
 
     /** The most table rows in an HTML report. It shows as many states as fit, but at least {@link #MIN_STATES}. */
     private static final long REPORT_ROWS = 60_000;
@@ -46,13 +47,33 @@ public final class ReplayCost {
 
     private ReplayCost() {}
 
-    /** The number of state elements in one state of a machine with these sizes. */
-    static long stateElements(Bounds bounds) {
-        long ptes = (long) bounds.mms() * bounds.vas();
-        // Each page and slot counts once for itself, and once for each of its tags (one per granule).
-        long pagesAndSlots = (long) (bounds.pages() + bounds.slots()) * (bounds.granules() + 1);
-        int shmemPages = bounds.offsets();
-        return ptes + pagesAndSlots + shmemPages;
+    // ---- time
+
+    /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
+    public static @Nullable String tooLongToReplay(Counterexample cex) {
+        return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY, cex);
+    }
+
+    /** Like {@link #tooLongToReplay}, but for running the steps only once. */
+    public static @Nullable String tooLongToRun(Counterexample cex) {
+        long costOfRun = costOfStep(cex.bounds()) * cex.steps().size();
+        return messageIfOverLimit(costOfRun, "comparisons in its replay", MAX_REPLAY, cex);
+    }
+
+    /** How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK}, up to the default budget. */
+    public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
+        long costOfTrial = costOfStep(bounds) * Math.max(1, steps);
+        long trials = Math.min(ShrinkBudget.DEFAULT.trials(), MAX_SHRINK / costOfTrial);
+        return new ShrinkBudget(Math.max(1, trials));
+    }
+
+    /**
+     * The cost of a {@link Replay}, in tag comparisons. For n steps, it makes two full runs, and n runs that each leave
+     * out one step. That is {@code 2n + n(n - 1) = n(n + 1)} steps in all.
+     */
+    public static long costOfReplay(Counterexample cex) {
+        long steps = cex.steps().size();
+        return costOfStep(cex.bounds()) * steps * (steps + 1);
     }
 
     /** The cost of taking one step and then comparing the two models, in tag comparisons. */
@@ -66,13 +87,11 @@ public final class ReplayCost {
         return COST_PER_STEP + COST_PER_PTE * ptes + pages * COST_PER_PAGE + pagesWithTags * bounds.granules();
     }
 
-    /**
-     * The cost of a {@link Replay}, in tag comparisons. For n steps, it makes two full runs, and n runs that each leave
-     * out one step. That is {@code 2n + n(n - 1) = n(n + 1)} steps in all.
-     */
-    public static long costOfReplay(Counterexample cex) {
-        long steps = cex.steps().size();
-        return costOfStep(cex.bounds()) * steps * (steps + 1);
+    // ---- memory
+
+    /** An error message if an export of all states would exceed {@link #MAX_RECORDED}, else null. */
+    public static @Nullable String tooLargeToExport(Counterexample cex) {
+        return messageIfOverLimit(recordedElements(cex), "state elements to show", MAX_RECORDED, cex);
     }
 
     /** The number of state elements in the initial state and the state after every step. */
@@ -80,12 +99,23 @@ public final class ReplayCost {
         return stateElements(cex.bounds()) * (cex.steps().size() + 1L);
     }
 
-    /** The cost of one state in a report, which has a row for each PTE, page and slot. */
-    private static long reportRowsPerState(Bounds bounds) {
-        return (long) bounds.mms() * bounds.vas()
-                + bounds.pages()
-                + bounds.slots()
-                + stateElements(bounds) / TAGS_PER_ROW;
+    /** The number of state elements in one state of a machine with these sizes. */
+    static long stateElements(Bounds bounds) {
+        long ptes = (long) bounds.mms() * bounds.vas();
+        // Each page and slot counts once for itself, and once for each of its tags (one per granule).
+        long pagesAndSlots = (long) (bounds.pages() + bounds.slots()) * (bounds.granules() + 1);
+        int shmemPages = bounds.offsets();
+        return ptes + pagesAndSlots + shmemPages;
+    }
+
+    /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
+    public static @Nullable String tooManyOperations(Counterexample cex) {
+        return messageIfOverLimit(operationCount(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
+    }
+
+    /** The number of operations on this machine, where each combination of arguments counts separately. */
+    public static long operationCount(Bounds bounds) {
+        return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
     }
 
     /** For how many steps a report shows the state. These are the last steps of the counterexample. */
@@ -94,30 +124,11 @@ public final class ReplayCost {
         return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
     }
 
-    /** The number of operations on this machine, where each combination of arguments counts separately. */
-    public static long operationCount(Bounds bounds) {
-        return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
-    }
-
-    /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
-    public static @Nullable String tooLongToReplay(Counterexample cex) {
-        return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY, cex);
-    }
-
-    /** Like {@link #tooLongToReplay}, but for running the steps only once. */
-    public static @Nullable String tooLongToRun(Counterexample cex) {
-        return messageIfOverLimit(
-                costOfStep(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
-    }
-
-    /** An error message if an export of all states would exceed {@link #MAX_RECORDED}, else null. */
-    public static @Nullable String tooLargeToExport(Counterexample cex) {
-        return messageIfOverLimit(recordedElements(cex), "state elements to show", MAX_RECORDED, cex);
-    }
-
-    /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
-    public static @Nullable String tooManyOperations(Counterexample cex) {
-        return messageIfOverLimit(operationCount(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
+    /** The size of one state in a report, in rows: one for each PTE, page and slot, and a share for the tags. */
+    private static long reportRowsPerState(Bounds bounds) {
+        long ptes = (long) bounds.mms() * bounds.vas();
+        long rowsForTags = stateElements(bounds) / TAGS_PER_ROW;
+        return ptes + bounds.pages() + bounds.slots() + rowsForTags;
     }
 
     private static @Nullable String messageIfOverLimit(long found, String unit, long max, Counterexample cex) {
@@ -125,11 +136,5 @@ public final class ReplayCost {
                 ? null
                 : "found " + found + " " + unit + " (steps " + cex.steps().size() + ", state elements "
                         + stateElements(cex.bounds()) + "), expected at most " + max;
-    }
-
-    /** How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK}, up to the default budget. */
-    public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
-        long trials = MAX_SHRINK / (costOfStep(bounds) * Math.max(1, steps));
-        return new ShrinkBudget(Math.max(1, Math.min(ShrinkBudget.DEFAULT.trials(), trials)));
     }
 }

@@ -45,6 +45,134 @@ public final class StepReader {
         this.bounds = bounds;
     }
 
+    /** Reads the lines of the description, and returns them without their "#". The first line must not be blank. */
+    List<String> readDescription(LineCursor lines) throws CexException {
+        List<String> description = new ArrayList<>();
+        do {
+            Word text = readDescriptionLine(lines);
+            if (description.isEmpty() && text.text().isBlank()) {
+                throw text.unexpected("a description");
+            }
+            if (CexTextRules.length(text.text()) > CexLimits.MAX_DESCRIPTION_LENGTH) {
+                throw text.unexpected(
+                        "a description of " + CexTextRules.length(text.text()) + " characters",
+                        "at most " + CexLimits.MAX_DESCRIPTION_LENGTH);
+            }
+            description.add(text.text());
+        } while (lines.nextStartsWith("#"));
+        return description;
+    }
+
+    /** Reads a line that starts with "#". Returns the text after "# " as one word, so that an error can point at it. */
+    private static Word readDescriptionLine(LineCursor lines) throws CexException {
+        Line line = lines.next("a description");
+        if (!line.text().startsWith("#")) {
+            throw line.words().next().unexpected("a description: '# ' and a sentence");
+        }
+        int textStart = line.text().startsWith("# ") ? 2 : 1;
+        return new Word(line, textStart, line.text().substring(textStart));
+    }
+
+    /** Reads the steps, of which there must be at least one, and the separator after them. */
+    List<Step> readSteps(LineCursor lines) throws CexException {
+        List<Step> steps = new ArrayList<>();
+        while (true) {
+            Line line = lines.next("step " + (steps.size() + 1) + " or " + CexPrinter.SECTION_SEPARATOR);
+            if (line.text().equals(CexPrinter.SECTION_SEPARATOR) && !steps.isEmpty()) {
+                return steps;
+            }
+            steps.add(parseStepOfAnyVersion(line, steps));
+        }
+    }
+
+    /** Parses a step. Older versions of pagetwin wrote one operation differently, which {@link OldSteps} converts. */
+    private Step parseStepOfAnyVersion(Line line, List<Step> earlierSteps) throws CexException {
+        Line converted = OldSteps.inCurrentSyntax(line);
+        Step step = parseStep(converted, earlierSteps.size() + 1);
+        if (converted.equals(line)) {
+            return step;
+        }
+        // The converted step still needs a correction, which depends on the state that the earlier steps have left.
+        List<Op> earlierOps = earlierSteps.stream().map(Step::op).toList();
+        return new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlierOps), step.result());
+    }
+
+    private Step parseStep(Line line, int stepNumber) throws CexException {
+        WordCursor words = line.words();
+        Word number = words.next();
+        // After the first step, the section may also end.
+        String expected = stepNumber == 1 ? "step 1" : "step " + stepNumber + " or " + CexPrinter.SECTION_SEPARATOR;
+        boolean isIndented = number.offset() > 0;
+        if (isIndented) {
+            throw line.error(0, "a space", expected);
+        }
+        if (!number.is(String.valueOf(stepNumber))) {
+            throw number.unexpected(expected);
+        }
+        if (stepNumber > CexLimits.MAX_STEPS) {
+            throw number.unexpected("at most " + CexLimits.MAX_STEPS + " steps");
+        }
+        Op op = readOp(words);
+        Word equals = words.next();
+        if (!equals.is("=")) {
+            throw equals.unexpected("= and the result");
+        }
+        return new Step(op, parseResult(words.restAsPhrase()));
+    }
+
+    /** Reads the name of an operation, and then its arguments as {@code key=value} words. */
+    private Op readOp(WordCursor words) throws CexException {
+        OpKind kind = parseOpKind(words.next());
+        List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
+        List<@Nullable Object> values = new ArrayList<>();
+        for (OpKind.Arg arg : kind.args()) {
+            boolean isRequired = arg.implied() == null;
+            if (isRequired || words.nextHasKey(arg.name())) {
+                Word value = words.nextValue(keys, /* index= */ values.size());
+                values.add(legalValuesOf(arg).read(value));
+            } else {
+                values.add(arg.implied());
+            }
+        }
+        Op op = kind.make(values);
+        // An optional last argument, race=, says what a second CPU does in the middle of this step.
+        if (!words.nextHasKey(Raced.ARGUMENT)) {
+            return op;
+        }
+        Word race = words.nextValue(List.of(Raced.ARGUMENT), /* index= */ 0);
+        return new Raced(op, RaceReader.read(race, bounds));
+    }
+
+    /**
+     * Looks up an operation by its name. The error suggests a similar name, if there is one.
+     *
+     * @throws CexException if the word names no operation
+     */
+    public static OpKind parseOpKind(Word name) throws CexException {
+        OpKind kind = Ops.named(name.text());
+        if (kind == null) {
+            String suggestion = name.isEndOfLine() ? null : Suggestion.closestName(name.text(), OPERATION_NAMES);
+            if (suggestion == null) {
+                throw name.unexpected("an operation, such as " + OPERATION_NAMES.get(0));
+            }
+            throw name.unexpected("an operation: " + suggestion + "?");
+        }
+        return kind;
+    }
+
+    /**
+     * Parses the result of a step.
+     *
+     * @throws CexException if the text is not a result, such as {@code ok}
+     */
+    public static Result parseResult(Word phrase) throws CexException {
+        Result result = RESULTS.get(phrase.text());
+        if (result == null) {
+            throw phrase.unexpected("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");
+        }
+        return result;
+    }
+
     private static Map<String, Result> resultsByText() {
         List<Result> results = new ArrayList<>(List.of(Result.OK));
         // A value is a single hexadecimal digit.
@@ -78,129 +206,5 @@ public final class StepReader {
 
     private ArgumentValues legalValuesOf(OpKind.Arg arg) {
         return legalValuesByArg.computeIfAbsent(arg, key -> new ArgumentValues(key, bounds));
-    }
-
-    /** Reads the lines of the description, and returns them without their "#". The first line must not be blank. */
-    List<String> readDescription(LineCursor lines) throws CexException {
-        List<String> description = new ArrayList<>();
-        do {
-            Line line = lines.next("a description");
-            if (!line.text().startsWith("#")) {
-                throw line.words().next().unexpected("a description: '# ' and a sentence");
-            }
-            // The text starts after "# ", or after a bare "#".
-            int textStart = line.text().startsWith("# ") ? 2 : 1;
-            // Treat the rest of the line as one word, so that an error can point at it.
-            Word text = new Word(line, /* offset= */ 0, line.text()).suffixFrom(textStart);
-            if (description.isEmpty() && text.text().isBlank()) {
-                throw text.unexpected("a description");
-            }
-            if (CexTextRules.length(text.text()) > CexLimits.MAX_DESCRIPTION_LENGTH) {
-                throw text.unexpected(
-                        "a description of " + CexTextRules.length(text.text()) + " characters",
-                        "at most " + CexLimits.MAX_DESCRIPTION_LENGTH);
-            }
-            description.add(text.text());
-        } while (lines.nextStartsWith("#"));
-        return description;
-    }
-
-    /** Reads the steps, of which there must be at least one, and the separator after them. */
-    List<Step> readSteps(LineCursor lines) throws CexException {
-        List<Step> steps = new ArrayList<>();
-        while (true) {
-            Line line = lines.next("step " + (steps.size() + 1) + " or " + CexPrinter.SECTION_SEPARATOR);
-            if (line.text().equals(CexPrinter.SECTION_SEPARATOR) && !steps.isEmpty()) {
-                return steps;
-            }
-            // Older versions of pagetwin wrote one operation differently: a writeback that fails to save tags.
-            Line updated = OldSteps.inCurrentSyntax(line);
-            Step step = parseStep(updated, steps.size() + 1);
-            boolean wasInOldForm = !updated.equals(line);
-            if (wasInOldForm) {
-                // The old form named the failing page of the folio, and the new form names the failing allocation.
-                // Untagged pages allocate nothing, so correct the number. The earlier steps tell which are untagged.
-                List<Op> earlier = steps.stream().map(Step::op).toList();
-                step = new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlier), step.result());
-            }
-            steps.add(step);
-        }
-    }
-
-    /** Parses the line of the step whose number must be {@code expected}. */
-    private Step parseStep(Line line, int expected) throws CexException {
-        WordCursor words = line.words();
-        Word number = words.next();
-        String orSeparator = expected == 1 ? "" : " or " + CexPrinter.SECTION_SEPARATOR;
-        boolean isIndented = number.offset() > 0;
-        if (isIndented) {
-            throw line.error(0, "a space", "step " + expected + orSeparator);
-        }
-        if (!number.is(String.valueOf(expected))) {
-            throw number.unexpected("step " + expected + orSeparator);
-        }
-        if (expected > CexLimits.MAX_STEPS) {
-            throw number.unexpected("at most " + CexLimits.MAX_STEPS + " steps");
-        }
-        Op op = readOp(words);
-        Word equals = words.next();
-        if (!equals.is("=")) {
-            throw equals.unexpected("= and the result");
-        }
-        return new Step(op, parseResult(words.restAsPhrase()));
-    }
-
-    /**
-     * Looks up an operation by its name. The error suggests a similar name, if there is one.
-     *
-     * @throws CexException if the word names no operation
-     */
-    public static OpKind parseOpKind(Word name) throws CexException {
-        OpKind kind = Ops.named(name.text());
-        if (kind == null) {
-            String suggestion = name.isEndOfLine() ? null : Suggestion.closestName(name.text(), OPERATION_NAMES);
-            if (suggestion == null) {
-                throw name.unexpected("an operation, such as " + OPERATION_NAMES.get(0));
-            }
-            throw name.unexpected("an operation: " + suggestion + "?");
-        }
-        return kind;
-    }
-
-    /** Reads the name of an operation, and then its arguments as {@code key=value} words. */
-    private Op readOp(WordCursor words) throws CexException {
-        OpKind kind = parseOpKind(words.next());
-        List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
-        List<@Nullable Object> values = new ArrayList<>();
-        for (OpKind.Arg arg : kind.args()) {
-            // An argument that has an implied (default) value may be left out.
-            boolean isGiven = arg.implied() == null || words.nextHasKey(arg.name());
-            if (isGiven) {
-                int keyIndex = values.size();
-                values.add(legalValuesOf(arg).read(words.nextValue(keys, keyIndex)));
-            } else {
-                values.add(arg.implied());
-            }
-        }
-        Op op = kind.make(values);
-        // An optional last argument describes another access that races with this step.
-        if (!words.nextHasKey(Raced.ARGUMENT)) {
-            return op;
-        }
-        Word race = words.nextValue(List.of(Raced.ARGUMENT), /* index= */ 0);
-        return new Raced(op, RaceReader.read(race, bounds));
-    }
-
-    /**
-     * Parses the result of a step.
-     *
-     * @throws CexException if the text is not a result, such as {@code ok}
-     */
-    public static Result parseResult(Word phrase) throws CexException {
-        Result result = RESULTS.get(phrase.text());
-        if (result == null) {
-            throw phrase.unexpected("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");
-        }
-        return result;
     }
 }

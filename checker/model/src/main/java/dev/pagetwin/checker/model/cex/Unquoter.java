@@ -7,15 +7,18 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Recovers a counterexample from the text of an email, where it may be quoted, commented on and rewrapped.
+ * Recovers a counterexample from the text of an email, where it may be quoted, commented on and rewrapped. For example:
  *
- * <ol>
- *   <li>Finds the first line, such as {@code > cex 2}. What precedes "cex" is the quote prefix.
- *   <li>Collects the following lines that have this prefix, and strips the prefix, up to the third {@code ---}. Lines
- *       that lack the prefix are inline replies, and are skipped.
- *   <li>Repairs lines that a mail program has wrapped. The second half of a wrapped line does not begin with the
- *       expected field name or step number. It gets indented, so that the parser joins it to the first half.
- * </ol>
+ * <pre>
+ * &gt; title    mprotect without PROT_MTE
+ * &gt; clears VM_MTE
+ * Are you sure?
+ * &gt; design   mte
+ * </pre>
+ *
+ * <p>The third line lacks the quote prefix {@code "> "}, so it is a reply, and is skipped. The other lines lose their
+ * prefix. After the field "title" the field "design" is due, so "clears VM_MTE" must be the second half of a line that
+ * a mail program has wrapped. That half gets indented, so that the parser joins it to the first half.
  */
 final class Unquoter {
     /**
@@ -24,28 +27,13 @@ final class Unquoter {
      */
     private static final Pattern FIRST_LINE = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
 
-    /** The indentation of a line that continues wrapped text. */
-    private static final String INDENTATION = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
-
-    // The sections of a file, each numbered by how many "---" lines precede it. The header (0) and the footer consist
-    // of fields, such as "title ...". Between them come a description in "#" lines, and then the numbered steps.
-    private static final int STEPS_SECTION = 1;
-    private static final int FOOTER_SECTION = 2;
-    private static final int AFTER_FILE = 3;
-
     /** The quote prefix, such as {@code "> "}. */
     private final String quote;
 
     /** The lines of the counterexample that have been recovered so far. */
     private final List<LineCursor.Row> rows = new ArrayList<>();
 
-    /** The current section, from 0 for the header. */
-    private int section;
-
-    /** The index in {@link FieldCursor#NAMES} of the field that should come next. */
-    private int nextField;
-
-    private int stepsSeen;
+    private final Position position = new Position();
 
     private Unquoter(String quote) {
         this.quote = quote;
@@ -53,92 +41,135 @@ final class Unquoter {
 
     /** The lines of the first counterexample in the text, or null. */
     static @Nullable LineCursor findCounterexample(String file, String text) {
-        String[] rows = text.split("\r?\n", -1);
-        for (int i = 0; i < rows.length; i++) {
-            Matcher first = FIRST_LINE.matcher(rows[i]);
-            if (first.matches()) {
-                Unquoter unquoter = new Unquoter(String.valueOf(first.group(1)));
-                boolean hasMore = true;
-                for (int j = i; j < rows.length && hasMore; j++) {
-                    hasMore = unquoter.consume(rows[j], j + 1);
-                }
-                return LineCursor.of(file, unquoter.rows);
+        String[] lines = text.split("\r?\n", -1);
+        for (int i = 0; i < lines.length; i++) {
+            Matcher firstLine = FIRST_LINE.matcher(lines[i]);
+            if (firstLine.matches()) {
+                String quote = String.valueOf(firstLine.group(1));
+                return LineCursor.of(file, new Unquoter(quote).unquoteFrom(lines, i));
             }
         }
         return null;
     }
 
-    /** Consumes a line of the email; false at the end of the counterexample. */
-    private boolean consume(String row, int number) {
+    /** Recovers the counterexample that begins at the index {@code start} of the email's lines. */
+    private List<LineCursor.Row> unquoteFrom(String[] lines, int start) {
+        for (int i = start; i < lines.length && !position.isPastEnd(); i++) {
+            addIfQuoted(lines[i], /* lineNumber= */ i + 1);
+        }
+        return rows;
+    }
+
+    /** Adds a line of the email to {@link #rows}, unless it is a reply or empty. */
+    private void addIfQuoted(String line, int lineNumber) {
         // A quoted line may lack the space after the quote mark.
-        String trimmedQuote = quote.stripTrailing();
-        if (!row.startsWith(trimmedQuote)) {
-            // An inline reply.
-            return true;
+        String quoteOfLine = line.startsWith(quote) ? quote : quote.stripTrailing();
+        if (!line.startsWith(quoteOfLine)) {
+            return;
         }
-        int quoteLength = row.startsWith(quote) ? quote.length() : trimmedQuote.length();
-        // Mail programs insert tabs, non-breaking spaces, byte order marks and zero-width spaces.
-        String text = row.substring(quoteLength).replaceAll("[\\t\\u00a0]", " ").replaceAll("[\\ufeff\\u200b]", "");
-        text = text.stripTrailing();
+        String text = undoWhitespaceChanges(line.substring(quoteOfLine.length()));
         if (text.isEmpty()) {
-            return true;
+            return;
         }
-        boolean isOriginalLine = advanceIfOriginalLine(text);
-        if (isOriginalLine) {
-            rows.add(new LineCursor.Row(text, number, /* charactersCut= */ quoteLength));
+        if (rows.isEmpty() || position.isStartOfLine(text)) {
+            rows.add(new LineCursor.Row(text, lineNumber, /* charactersCut= */ quoteOfLine.length()));
+            position.advancePast(text);
         } else {
-            String unindented = text.stripLeading();
-            String prefix = continuationPrefix(unindented);
-            // To name the right column of the email in an error, the parser needs the net number of characters cut.
-            int indentation = text.length() - unindented.length();
-            int charactersCut = quoteLength + indentation - prefix.length();
-            rows.add(new LineCursor.Row(prefix + unindented, number, charactersCut));
+            addSecondHalf(text, lineNumber, quoteOfLine.length());
         }
-        if (text.equals(CexPrinter.SECTION_SEPARATOR)) {
-            section++;
-        }
-        return section < AFTER_FILE;
     }
 
-    /** What to put before the second half of a wrapped line, so that the parser reads it as a continuation. */
-    private String continuationPrefix(String rest) {
-        boolean isInDescription = section == STEPS_SECTION && stepsSeen == 0;
-        if (isInDescription) {
-            return "# ";
-        }
-        // The footer has a table with lines such as "  page p0 / tags   spec 1   impl 0". If such a line was wrapped
-        // between its columns, a smaller indentation tells the parser that a new column starts.
-        boolean startsColumn = section == FOOTER_SECTION && rest.matches("(spec|impl) .*");
-        return startsColumn ? CexLimits.COLUMN_INDENTATION : INDENTATION;
+    /** Mail programs insert tabs, non-breaking spaces, byte order marks and zero-width spaces. */
+    private static String undoWhitespaceChanges(String text) {
+        return text.replaceAll("[\\t\\u00a0]", " ")
+                .replaceAll("[\\ufeff\\u200b]", "")
+                .stripTrailing();
     }
 
-    /**
-     * Returns true if the text starts a line of the original file, and false if it is the second half of a line that a
-     * mail program has wrapped. If the text starts a step or field, this also advances to the next step or field.
-     */
-    private boolean advanceIfOriginalLine(String text) {
-        // An indented line is original. The smallest indentation is two spaces in the footer, and four elsewhere.
-        boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : CexLimits.COLUMN_INDENTATION);
-        if (rows.isEmpty() || isIndented || text.equals(CexPrinter.SECTION_SEPARATOR)) {
-            return true;
+    /** Adds the second half of a wrapped line, in the form that the parser reads as a continuation. */
+    private void addSecondHalf(String text, int lineNumber, int quoteLength) {
+        String unindented = text.stripLeading();
+        String prefix = position.continuationPrefix(unindented);
+        // To name the right column of the email in an error, the parser needs the net number of characters cut.
+        int indentation = text.length() - unindented.length();
+        int charactersCut = quoteLength + indentation - prefix.length();
+        rows.add(new LineCursor.Row(prefix + unindented, lineNumber, charactersCut));
+    }
+
+    /** The sections of a file. Each ends with a line {@code ---}. {@link CexParser} shows an example. */
+    private enum Section {
+        /** Fields, such as "title ...". */
+        HEADER,
+        /** A description in "#" lines, and then the numbered steps. */
+        STEPS,
+        /** More fields, and an indented table. */
+        FOOTER,
+        PAST_END
+    }
+
+    /** How far we are in the counterexample, and therefore how its next line can begin. */
+    private static final class Position {
+        private Section section = Section.HEADER;
+
+        /** The fields that are still to come, in order. */
+        private final List<String> remainingFields = new ArrayList<>(FieldCursor.NAMES);
+
+        private int nextStepNumber = 1;
+
+        boolean isPastEnd() {
+            return section == Section.PAST_END;
         }
-        if (section == STEPS_SECTION) {
-            if (text.startsWith((stepsSeen + 1) + " ")) {
-                stepsSeen++;
+
+        /** Whether the text starts a line of the original file, and is not the second half of a wrapped line. */
+        boolean isStartOfLine(String text) {
+            String smallestIndentation = section == Section.FOOTER ? "  " : CexLimits.COLUMN_INDENTATION;
+            if (text.startsWith(smallestIndentation) || text.equals(CexPrinter.SECTION_SEPARATOR)) {
                 return true;
             }
-            return text.startsWith("#");
+            if (section == Section.STEPS) {
+                return startsNextStep(text) || text.startsWith("#");
+            }
+            return startsNextField(text) || skipsHarmField(text);
         }
-        // The field "harm" is optional. Without it, the field "why" comes next.
-        boolean skipsOptionalHarm = nextField == FieldCursor.NAMES.indexOf("harm") && text.startsWith("why ");
-        if (skipsOptionalHarm) {
-            nextField++;
+
+        /** Moves past a line of the original file. */
+        void advancePast(String text) {
+            if (text.equals(CexPrinter.SECTION_SEPARATOR)) {
+                section = Section.values()[section.ordinal() + 1];
+            } else if (section == Section.STEPS) {
+                if (startsNextStep(text)) {
+                    nextStepNumber++;
+                }
+            } else if (skipsHarmField(text)) {
+                remainingFields.removeAll(List.of("harm", "why"));
+            } else if (startsNextField(text)) {
+                remainingFields.remove(0);
+            }
         }
-        boolean isNextField =
-                nextField < FieldCursor.NAMES.size() && text.startsWith(FieldCursor.NAMES.get(nextField) + " ");
-        if (isNextField) {
-            nextField++;
+
+        private boolean startsNextStep(String text) {
+            return text.startsWith(nextStepNumber + " ");
         }
-        return isNextField;
+
+        private boolean startsNextField(String text) {
+            return !remainingFields.isEmpty() && text.startsWith(remainingFields.get(0) + " ");
+        }
+
+        /** The field "harm" is optional. Without it, the field "why" comes next. */
+        private boolean skipsHarmField(String text) {
+            return remainingFields.indexOf("harm") == 0 && text.startsWith("why ");
+        }
+
+        /** What to put before the second half of a wrapped line, so that the parser reads it as a continuation. */
+        String continuationPrefix(String secondHalf) {
+            boolean isInDescription = section == Section.STEPS && nextStepNumber == 1;
+            if (isInDescription) {
+                return "# ";
+            }
+            // The footer's table has lines such as "  page p0 / tags   spec 1   impl 0". If such a line was wrapped
+            // between its columns, a smaller indentation tells the parser that a new column starts.
+            boolean startsColumn = section == Section.FOOTER && secondHalf.matches("(spec|impl) .*");
+            return startsColumn ? CexLimits.COLUMN_INDENTATION : " ".repeat(CexLimits.FIELD_NAME_WIDTH);
+        }
     }
 }

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.Reproduction;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
@@ -51,7 +52,7 @@ final class SeededBugReplayer {
         List<String> problems = verifier.findings(file, design, Designs.reference());
         // Each problem starts with the file's name, which the result already has.
         String message = String.join("; ", problems).replace(file.name() + ": ", "");
-        if (!problems.isEmpty() && !verifier.reproduces(cex, design, Designs.reference())) {
+        if (!problems.isEmpty() && !Reproduction.reproduces(cex, design, Designs.reference())) {
             // The signature is the text by which a user can list this failure as known.
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)

@@ -179,9 +179,9 @@ class ReplayTest {
     @Test
     void aLaterInvariantMayStandForARecordedPromise() {
         List<String> promise = List.of("PtesReadAsWritten");
-        assertThat(Replay.stillBreaks(promise, List.of("PteFollowsVma"))).isTrue();
-        assertThat(Replay.stillBreaks(promise, List.of("HooksReturn"))).isFalse();
-        assertThat(Replay.stillBreaks(List.of("NoLostTags"), List.of("PteFollowsVma")))
+        assertThat(Reproduction.stillBreaks(promise, List.of("PteFollowsVma"))).isTrue();
+        assertThat(Reproduction.stillBreaks(promise, List.of("HooksReturn"))).isFalse();
+        assertThat(Reproduction.stillBreaks(List.of("NoLostTags"), List.of("PteFollowsVma")))
                 .isFalse();
     }
 }

@@ -44,6 +44,48 @@ public final class CexFiles {
     }
 
     /**
+     * Like {@link #read}, without parsing.
+     *
+     * @throws BadInput if the path is neither a readable file nor the name of a seeded bug
+     */
+    public static Input readUnparsed(Path file) {
+        if (Files.isDirectory(file)) {
+            throw new BadInput(file + ": found a directory, expected a counterexample file");
+        }
+        try {
+            if (file.toString().equals("-")) {
+                // Read one byte past the limit, so that the parser notices oversized input.
+                return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
+            }
+            Path path = resolveArgument(file);
+            try (InputStream in = Files.newInputStream(path)) {
+                return new Input(path.toString(), in.readNBytes(Counterexamples.MAX_BYTES + 1));
+            }
+        } catch (NoSuchFileException e) {
+            throw notFound(file, e);
+        } catch (IOException e) {
+            throw cannotRead(file, e);
+        }
+    }
+
+    /** The error for a missing file. If the user may have meant a seeded bug, it suggests a similar name. */
+    private static BadInput notFound(Path file, NoSuchFileException e) {
+        String name = file.toString();
+        boolean looksLikeBugName = name.matches("[a-z0-9-]+");
+        if (!looksLikeBugName) {
+            return cannotRead(file, e);
+        }
+        List<String> bugNames = SeededBugs.ALL.stream().map(SeededBug::id).toList();
+        String commandThatListsBugs = "list bugs";
+        return BadInput.unknown(
+                /* where= */ "FILE", name, "a file or the name of a bug", bugNames, commandThatListsBugs);
+    }
+
+    private static BadInput cannotRead(Path path, IOException e) {
+        return new BadInput(path + ": cannot be read, " + Output.reason(e));
+    }
+
+    /**
      * The unparsed bytes of a counterexample of either kind. The caller first asks {@link #hasSystemCalls} and then
      * chooses a parser. The bytes are kept in memory in between, because standard input can be read only once.
      */
@@ -80,39 +122,6 @@ public final class CexFiles {
             } catch (CexException e) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
-        }
-    }
-
-    /**
-     * Like {@link #read}, without parsing.
-     *
-     * @throws BadInput if the path is neither a readable file nor the name of a seeded bug
-     */
-    public static Input readUnparsed(Path file) {
-        if (Files.isDirectory(file)) {
-            throw new BadInput(file + ": found a directory, expected a counterexample file");
-        }
-        try {
-            if (file.toString().equals("-")) {
-                // Read one byte past the limit, so that the parser notices oversized input.
-                return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
-            }
-            Path path = resolveArgument(file);
-            try (InputStream in = Files.newInputStream(path)) {
-                return new Input(path.toString(), in.readNBytes(Counterexamples.MAX_BYTES + 1));
-            }
-        } catch (NoSuchFileException e) {
-            String name = file.toString();
-            boolean looksLikeBugName = name.matches("[a-z0-9-]+");
-            if (!looksLikeBugName) {
-                throw new BadInput(file + ": cannot be read, " + Output.reason(e));
-            }
-            // This error suggests a similar name, and refers to the command that lists all bugs.
-            List<String> bugNames = SeededBugs.ALL.stream().map(SeededBug::id).toList();
-            throw BadInput.unknown(
-                    /* where= */ "FILE", name, "a file or the name of a bug", bugNames, /* list= */ "list bugs");
-        } catch (IOException e) {
-            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }
     }
 
@@ -214,9 +223,9 @@ public final class CexFiles {
             }
             return files;
         } catch (IOException e) {
-            throw new BadInput(directory + ": cannot be read, " + Output.reason(e));
+            throw cannotRead(directory, e);
         } catch (UncheckedIOException e) {
-            throw new BadInput(directory + ": cannot be read, " + Output.reason(new IOException(e.getCause())));
+            throw cannotRead(directory, new IOException(e.getCause()));
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexPrinter;
+import dev.pagetwin.checker.model.cex.ProfileReader;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Bounds;
@@ -30,8 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@code preset} names a predefined set of sizes and options.
  * </ul>
  *
- * <p>{@link BoundsReader} parses such lines for counterexample files, but needs them complete. So {@link #bounds} first
- * builds complete lines, with defaults for what the file omits.
+ * <p>{@link BoundsReader} and {@link ProfileReader} parse such lines for counterexample files, but need them complete.
+ * So {@link #bounds} first builds complete lines, with defaults for what the file omits.
  */
 final class StepSettings {
     static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
@@ -58,7 +59,7 @@ final class StepSettings {
         do {
             Word word = words.next();
             if (keyword.is("profile")) {
-                word.parseKeyValueInto(givenOptions, BoundsReader.PROFILE_KEYS);
+                word.parseKeyValueInto(givenOptions, ProfileReader.KEYS);
             } else if (word.text().contains("=")) {
                 word.parseKeyValueInto(givenSizes, BoundsReader.SIZE_KEYS);
             } else {
@@ -83,8 +84,8 @@ final class StepSettings {
      */
     Bounds bounds(List<WrittenLine> lines) throws CexException {
         Map<String, String> defaults = defaultValues(lines);
-        WordCursor profileLine = SettingsText.lineWithDefaults(file, BoundsReader.PROFILE_KEYS, givenOptions, defaults);
-        Profile profile = BoundsReader.readProfile(profileLine);
+        WordCursor profileLine = SettingsText.lineWithDefaults(file, ProfileReader.KEYS, givenOptions, defaults);
+        Profile profile = ProfileReader.read(profileLine);
         WordCursor boundsLine = SettingsText.lineWithDefaults(file, BoundsReader.SIZE_KEYS, givenSizes, defaults);
         Bounds bounds = BoundsReader.readBounds(boundsLine, profile);
         requireStorageIfScrubbing(bounds);

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Cpu;
+import java.util.List;
+
+/**
+ * Parses the {@code profile} line of a counterexample, which says how the modelled kernel and hardware behave:
+ *
+ * <pre>
+ * profile  save=writeback slotcache=on device=sync
+ * </pre>
+ *
+ * <p>A file of hand-written steps can have the same line. The keys are:
+ *
+ * <ul>
+ *   <li>{@code save}: at which point of swap-out the tags are saved;
+ *   <li>{@code slotcache}: whether the swap slot cache is on;
+ *   <li>{@code device}: whether the swap device is synchronous;
+ *   <li>{@code scrub}: whether the kernel zeroes the tags of every new page;
+ *   <li>{@code claim}: when RAM is reserved for tags, on a machine that also lends that RAM to programs;
+ *   <li>{@code cpu}: the kind of CPU.
+ * </ul>
+ *
+ * <p>The last three are left out if they have their default values.
+ */
+public final class ProfileReader {
+    /** The keys, in the order in which they must come. */
+    public static final List<String> KEYS = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
+
+    private ProfileReader() {}
+
+    /**
+     * Parses the {@code key=value} words of the line. The caller has read the word "profile".
+     *
+     * @throws CexException if a setting is missing or malformed
+     */
+    public static Profile read(WordCursor words) throws CexException {
+        SaveAt save = FieldCursor.parseChoice(nextValue(words, "save"), SaveAt.values(), ValueText::text);
+        boolean hasSlotCache = readSlotCache(words);
+        Device device = FieldCursor.parseChoice(nextValue(words, "device"), Device.values(), ValueText::text);
+        boolean scrubs = readScrub(words);
+        Claim claim = readClaim(words);
+        Cpu cpu = readCpu(words);
+        words.requireEndOfLine();
+        return new Profile(save, hasSlotCache, device, scrubs, claim, cpu);
+    }
+
+    private static boolean readSlotCache(WordCursor words) throws CexException {
+        Word value = nextValue(words, "slotcache");
+        if (!value.is("on") && !value.is("off")) {
+            throw value.unexpected("on or off");
+        }
+        return value.is("on");
+    }
+
+    private static boolean readScrub(WordCursor words) throws CexException {
+        if (!words.nextHasKey("scrub")) {
+            return false;
+        }
+        Word value = nextValue(words, "scrub");
+        if (!value.is("on")) {
+            throw value.unexpected("on");
+        }
+        return true;
+    }
+
+    private static Claim readClaim(WordCursor words) throws CexException {
+        if (!words.hasMore() || words.nextHasKey("cpu")) {
+            return Claim.ON_DEMAND;
+        }
+        // Any other word must be claim=, and nextValue() reports an error if it is not.
+        Claim[] nonDefaultClaims = {Claim.WHEN_TAGGED, Claim.ALWAYS};
+        return FieldCursor.parseChoice(nextValue(words, "claim"), nonDefaultClaims, ValueText::text);
+    }
+
+    private static Cpu readCpu(WordCursor words) throws CexException {
+        if (!words.nextHasKey("cpu")) {
+            return Cpu.DEFAULT;
+        }
+        return FieldCursor.parseChoice(nextValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text);
+    }
+
+    /** Reads the next word, which must be {@code key=value}, and returns the value. */
+    private static Word nextValue(WordCursor words, String key) throws CexException {
+        return words.nextValue(KEYS, KEYS.indexOf(key));
+    }
+}
