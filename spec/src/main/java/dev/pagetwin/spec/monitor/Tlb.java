@@ -218,7 +218,7 @@ final class Tlb {
      * Returns the event by which the translation should have been flushed, or null if there is still time.
      *
      * <p>A user thread must flush before it returns to user space. A kernel thread must flush before it sleeps. Its
-     * deadline is {@code stale.idle}: the first moment after its store at which no thread could run (null if none yet).
+     * deadline is {@code stale.firstIdle}: the first moment after its store at which no thread could run, if any.
      * A kernel thread never returns, so its deadline is checked when any thread of the address space returns.
      */
     private @Nullable MmuEvent missedDeadline(StaleTranslation stale, Returned returned) {
