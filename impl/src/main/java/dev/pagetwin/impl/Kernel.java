@@ -103,7 +103,7 @@ public final class Kernel extends KernelPaths {
      * @param number which of the writes or reads, counted from 1
      */
     public OtherCpu otherCpu(RacingAccess access, int mm, int va, boolean beforeWrite, int number) {
-        return new OtherCpu(core.mms.tables(), access, mm, Ids.vpn(va), beforeWrite, number);
+        return OtherCpu.of(core.mms.tables(), access, mm, Ids.vpn(va), beforeWrite, number);
     }
 
     // ---- inspection

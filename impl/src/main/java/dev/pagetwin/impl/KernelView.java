@@ -125,17 +125,17 @@ public final class KernelView {
 
     /** The page that was pinned at this address, or -1. */
     public @PfnNo int pin(int mm, @VpnNo int va) {
-        return k.mms.pin(mm, va);
+        return k.mms.pins().page(mm, va);
     }
 
     /** Whether the pin has {@code FOLL_WRITE}. */
     public boolean pinWrite(int mm, @VpnNo int va) {
-        return k.mms.pinWrite(mm, va);
+        return k.mms.pins().isForWrite(mm, va);
     }
 
     /** Whether the pinned page is still in place: the process has neither unmapped nor moved it since the pin. */
     public boolean pinPlaced(int mm, @VpnNo int va) {
-        return k.mms.pinPlaced(mm, va);
+        return k.mms.pins().isStillMapped(mm, va);
     }
 
     // ---- system calls and faults in progress

@@ -58,8 +58,10 @@ public final class Bulk {
     private final FastPathPermission fastPaths;
 
     // The fast paths.
-    private final MapRuns mapRuns;
-    private final ChangeRuns changeRuns;
+    private final PopulateRuns populateRuns;
+    private final ForkRuns forkRuns;
+    private final ProtectRuns protectRuns;
+    private final MoveRuns moveRuns;
     private final ZapRuns zapRuns;
     private final SwapOutRuns swapOutRuns;
     private final SwapInRuns swapInRuns;
@@ -78,12 +80,16 @@ public final class Bulk {
         // What the architecture's hooks promise, such as to do nothing on a zap. A fast path may skip such a hook.
         Set<Guarantee> guarantees = Guarantee.of(k.arch);
         zapRuns = new ZapRuns(k, guarantees);
-        mapRuns = new MapRuns(k, guarantees);
-        changeRuns = new ChangeRuns(k, guarantees);
-        swapOutRuns = new SwapOutRuns(k, guarantees, zapRuns);
-        swapInRuns = new SwapInRuns(k, guarantees);
-        rangeSwapOut = new RangeSwapOut(steps, k, fastPaths, swapOutRuns);
-        rangeSwapIn = new RangeSwapIn(steps, k, fastPaths, swapInRuns);
+        populateRuns = new PopulateRuns(k, guarantees);
+        forkRuns = new ForkRuns(k, guarantees);
+        protectRuns = new ProtectRuns(k, guarantees);
+        moveRuns = new MoveRuns(k, guarantees);
+        SinglePageSwapOut singlePageOut = new SinglePageSwapOut(k, guarantees, zapRuns);
+        SinglePageSwapIn singlePageIn = new SinglePageSwapIn(k, guarantees);
+        swapOutRuns = new SwapOutRuns(k, guarantees, singlePageOut);
+        swapInRuns = new SwapInRuns(k, guarantees, singlePageIn);
+        rangeSwapOut = new RangeSwapOut(steps, k, fastPaths, swapOutRuns, singlePageOut);
+        rangeSwapIn = new RangeSwapIn(steps, k, fastPaths, swapInRuns, singlePageIn);
         packedTags = new byte[k.geometry.tagBytes()];
     }
 
@@ -95,7 +101,7 @@ public final class Bulk {
         boolean useFastPaths = fastPaths.isGranted();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
-            int handled = useFastPaths ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
+            int handled = useFastPaths ? forkRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
             if (handled == 0) {
                 result = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
@@ -162,7 +168,7 @@ public final class Bulk {
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
             @VpnNo int at = k.calls.va(mm);
             @VpnNo int last = k.calls.last(mm);
-            int handled = useFastPaths ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
+            int handled = useFastPaths ? protectRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
             if (handled == 0) {
                 result = mprotectPte(mm);
             } else {
@@ -220,7 +226,7 @@ public final class Bulk {
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
             @VpnNo int at = k.calls.next(mm);
             @VpnNo int destination = Ids.vpn(to + at - va);
-            int handled = useFastPaths ? changeRuns.move(mm, at, destination, last - at + 1) : 0;
+            int handled = useFastPaths ? moveRuns.move(mm, at, destination, last - at + 1) : 0;
             if (handled == 0) {
                 result = steps.mremap.movePte(mm, /* tableFails= */ false);
             } else {
@@ -289,7 +295,7 @@ public final class Bulk {
             if (k.mms.vma(mm, nextVa) != k.mms.vma(mm, va)) {
                 break;
             }
-            int handled = mapRuns.populate(mm, nextVa, max - done, Ids.pfn(page + 1 + done), value);
+            int handled = populateRuns.populate(mm, nextVa, max - done, Ids.pfn(page + 1 + done), value);
             if (handled == 0) {
                 break;
             }
@@ -406,8 +412,10 @@ public final class Bulk {
 
     /** The number of PTEs handled so far by this fast loop. */
     public long batchedPtes(FastLoop loop) {
-        return mapRuns.batchedPtes(loop)
-                + changeRuns.batchedPtes(loop)
+        return populateRuns.batchedPtes(loop)
+                + forkRuns.batchedPtes(loop)
+                + protectRuns.batchedPtes(loop)
+                + moveRuns.batchedPtes(loop)
                 + zapRuns.batchedPtes(loop)
                 + swapOutRuns.batchedPtes(loop)
                 + swapInRuns.batchedPtes(loop);

@@ -10,10 +10,10 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.Set;
 
 /**
- * The base class of the fast paths that handle many PTEs at once: {@link MapRuns}, {@link ChangeRuns}, {@link ZapRuns},
- * {@link SwapOutRuns} and {@link SwapInRuns}. {@link Bulk} uses them to run whole system calls. The simulated kernel
- * normally takes one slow <em>step</em> for each PTE. A fast path instead writes the arrays of PTEs and frames
- * directly.
+ * The base class of the fast paths that handle many PTEs at once: {@link ForkRuns}, {@link ZapRuns} and their like.
+ * {@link Bulk} uses them to run whole system calls. The simulated kernel normally takes one slow <em>step</em> for each
+ * PTE. A fast path instead writes the arrays of PTEs and frames directly. {@link SinglePageSwapIn} and
+ * {@link SinglePageSwapOut} borrow the same fields, but handle one PTE at a time.
  *
  * <p>Each call of a fast path processes one <em>run</em>, a sequence of consecutive ordinary PTEs, and returns its
  * length. If that is 0, {@link Bulk} takes a single step instead. An <em>ordinary</em> PTE is a swap entry, or maps an
@@ -67,10 +67,9 @@ abstract class PteRuns {
         setPteInitsTags = guarantees.contains(Guarantee.SET_INITS_TAGS);
     }
 
-    /** Adds {@code entries} to the statistic of PTEs that this fast loop has processed. Returns {@code entries}. */
-    final int countBatched(FastLoop loop, int entries) {
+    /** Adds {@code entries} to the statistic of PTEs that this fast loop has processed. */
+    final void countBatched(FastLoop loop, int entries) {
         batchedPtes[loop.ordinal()] += entries;
-        return entries;
     }
 
     final long batchedPtes(FastLoop loop) {

@@ -26,15 +26,22 @@ final class RangeSwapIn {
 
     private final FastPathPermission fastPaths;
     private final SwapInRuns swapInRuns;
+    private final SinglePageSwapIn singlePage;
 
     /** Where the search for a free page frame resumes. */
     private int frameCursor;
 
-    RangeSwapIn(KernelPaths steps, Core k, FastPathPermission fastPaths, SwapInRuns swapInRuns) {
+    RangeSwapIn(
+            KernelPaths steps,
+            Core k,
+            FastPathPermission fastPaths,
+            SwapInRuns swapInRuns,
+            SinglePageSwapIn singlePage) {
         this.steps = steps;
         this.k = k;
         this.fastPaths = fastPaths;
         this.swapInRuns = swapInRuns;
+        this.singlePage = singlePage;
     }
 
     // ---- page faults
@@ -66,8 +73,8 @@ final class RangeSwapIn {
      */
     private long swapInPage(int mm, @VpnNo int va) {
         @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
-        if (fastPaths.isGranted() && swapInRuns.faultCanRead(mm, va, slot) && nextFreeFrame() != Ids.NO_PFN) {
-            swapInRuns.swapIn(mm, va, slot, nextFreeFrame(), /* fault= */ true);
+        if (fastPaths.isGranted() && singlePage.faultCanRead(mm, va, slot) && nextFreeFrame() != Ids.NO_PFN) {
+            singlePage.swapIn(mm, va, slot, nextFreeFrame(), /* fault= */ true);
             return ResultCode.OK;
         }
         long result = steps.swapIn.lookup(mm, va);
@@ -137,7 +144,7 @@ final class RangeSwapIn {
         boolean canRead = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
         boolean canUseFastPath = canRead && frame != Ids.NO_PFN && fastPaths.isGranted();
         if (canUseFastPath) {
-            swapInRuns.swapIn(mm, va, slot, frame, /* fault= */ false);
+            singlePage.swapIn(mm, va, slot, frame, /* fault= */ false);
         } else {
             readIntoSwapCache(slot);
             steps.unuse.unuse(mm, va);

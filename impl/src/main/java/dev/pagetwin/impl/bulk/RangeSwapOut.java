@@ -27,15 +27,22 @@ final class RangeSwapOut {
 
     private final FastPathPermission fastPaths;
     private final SwapOutRuns swapOutRuns;
+    private final SinglePageSwapOut singlePage;
 
     /** Where the search for a free swap slot resumes. */
     private int slotCursor;
 
-    RangeSwapOut(KernelPaths steps, Core k, FastPathPermission fastPaths, SwapOutRuns swapOutRuns) {
+    RangeSwapOut(
+            KernelPaths steps,
+            Core k,
+            FastPathPermission fastPaths,
+            SwapOutRuns swapOutRuns,
+            SinglePageSwapOut singlePage) {
         this.steps = steps;
         this.k = k;
         this.fastPaths = fastPaths;
         this.swapOutRuns = swapOutRuns;
+        this.singlePage = singlePage;
     }
 
     long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
@@ -85,8 +92,8 @@ final class RangeSwapOut {
     private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextFreeSlot();
         // permitsReclaim() means that no system call in progress holds a page table lock.
-        boolean canTryFastPath = slot != Ids.NO_SLOT && fastPaths.isGranted() && swapOutRuns.permitsReclaim(mm);
-        boolean swappedOut = canTryFastPath && swapOutRuns.swapOut(mm, va, slot);
+        boolean canTryFastPath = slot != Ids.NO_SLOT && fastPaths.isGranted() && singlePage.permitsReclaim(mm);
+        boolean swappedOut = canTryFastPath && singlePage.swapOut(mm, va, slot);
         if (swappedOut) {
             return;
         }

@@ -4,10 +4,8 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.arch.UntaggedSlots;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.page.FrameWord;
 import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.swap.Readahead;
 import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -17,28 +15,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Speeds up the swap-in of many pages, by page faults or by swapoff. These methods reach the same state as the
- * simulated kernel's ordinary code, but with less work. They skip those arch hooks that the arch code guarantees to
- * have no effect. There are three levels, from the fastest:
+ * Speeds up page faults and swapoff, by swapping in a <em>run</em> of pages at once: consecutive swap entries of one
+ * swap device, in VMAs with equal flags. The result is that of the simulated kernel's ordinary code, but the arch hooks
+ * that are guaranteed to do nothing are skipped.
  *
- * <ol>
- *   <li>{@code swapInUntagged}, the <em>fast loop</em>, handles many slots whose pages had no memory tags to save at
- *       swap-out. It calls no hooks.
- *   <li>{@code swapInOne} handles one slot, and calls only the hooks that restore and free its saved tags.
- *   <li>{@link #swapIn} handles one slot, even a slot that several PTEs share, and calls all hooks.
- * </ol>
+ * <p>For example, take ten swap entries of which only the fourth has saved memory tags. The <em>fast loop</em>, {@link
+ * #swapInUntagged}, calls no hooks. It swaps in three pages and stops. {@link #swapInOne} swaps in the fourth page,
+ * with the hooks that restore and free its saved tags. Then the fast loop goes on with the last six.
  *
- * <p>{@link #swapInRun} uses the first two for a <em>run</em>: consecutive swap entries of one swap device, in VMAs
- * with equal flags. For example, take ten swap entries of which only the fourth has saved tags. The fast loop swaps in
- * three pages and stops. {@code swapInOne} swaps in the fourth page, and the fast loop goes on with the last six.
- *
- * <p>For speed, the code writes two inherited arrays directly. {@code ptes} has the PTEs of all address spaces, and
- * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long. A free frame may
- * have flags left over from its last use. A run uses only free frames without such flags ({@code FrameWord.UNUSED}).
+ * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and
+ * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
  */
 final class SwapInRuns extends PteRuns {
     /** Where {@link #swapInRun} looks for the next free frame. The frames that it has passed are all in use. */
     private @PfnNo int frameCursor = Ids.pfn(0);
+
+    /** Decides whether a fault may start. */
+    private final SinglePageSwapIn singlePage;
 
     /** Tells which slots have no saved tags, or null if the arch code cannot tell. */
     private final @Nullable UntaggedSlots untaggedSlotFinder;
@@ -46,15 +39,14 @@ final class SwapInRuns extends PteRuns {
     /** Whether the arch code guarantees that a swap-in needs only the hooks that restore and initialise tags. */
     private final boolean canSkipOtherHooks;
 
-    SwapInRuns(Core k, Set<Guarantee> guarantees) {
+    SwapInRuns(Core k, Set<Guarantee> guarantees, SinglePageSwapIn singlePage) {
         super(k, guarantees);
+        this.singlePage = singlePage;
         boolean knowsUntaggedSlots = guarantees.contains(Guarantee.KNOWS_UNTAGGED_SLOTS);
         untaggedSlotFinder = knowsUntaggedSlots && k.arch instanceof UntaggedSlots store ? store : null;
         // This guarantee says that reading a page from swap does nothing but restore its tags.
         canSkipOtherHooks = guarantees.contains(Guarantee.READ_ONLY_RESTORES);
     }
-
-    // ---- a run of pages
 
     /**
      * Swaps in up to {@code max} pages from {@code va}, into the free frames from {@code firstFrame} on. Stops at a
@@ -64,15 +56,13 @@ final class SwapInRuns extends PteRuns {
      */
     int swapInRun(int mm, @VpnNo int va, int max, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        // setPteAtMostInitsTags() means that the hook for setting a PTE does nothing but initialise a page's tags.
         boolean canBatch = canSkipOtherHooks && setPteAtMostInitsTags() && maySwapIn(mm, vma, fault);
         frameCursor = firstFrame;
         if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
-        // The page tables keep counters for each block of 512 PTEs. The run stays within one block, so that one update
-        // of the counters suffices below.
+        // The page tables keep counters for each block of 512 PTEs. Staying in one block lets us update them just once.
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         long firstEntry = ptes[at];
         // The new PTE of every page, except for its PFN.
@@ -84,13 +74,17 @@ final class SwapInRuns extends PteRuns {
         boolean toSlotCache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
         int done = 0;
         // Go on while the next PTE is a swap entry of the same device, and a frame is available.
-        while (done < count && PteCodec.isSwapLike(ptes[at + done], firstEntry) && advanceToFreeFrame()) {
+        while (done < count && PteCodec.isSwapLike(ptes[at + done], firstEntry)) {
+            advanceToFreeFrame();
+            if (!cursorIsAtUsableFrame()) {
+                break;
+            }
             int swappedIn = needsTagInit ? 0 : tryFastLoop(at + done, count - done, firstEntry, template, toSlotCache);
             if (swappedIn > 0) {
                 // Leave the cursor at the last frame that was used.
                 frameCursor = Ids.pfn(frameCursor + swappedIn - 1);
-                // countBatched() updates a statistic, and returns its second argument.
-                done += countBatched(FastLoop.SWAP_IN, swappedIn);
+                countBatched(FastLoop.SWAP_IN, swappedIn);
+                done += swappedIn;
             } else {
                 long pte = PteCodec.withPfn(template, frameCursor);
                 boolean handled = swapInOne(mm, Ids.vpn(va + done), at + done, pte, needsTagInit, toSlotCache);
@@ -107,6 +101,27 @@ final class SwapInRuns extends PteRuns {
         tables.widenPfnBounds(mm, firstFrame, framesExamined);
         tables.changedAll(at, firstEntry, template, done);
         return done;
+    }
+
+    /**
+     * Whether the locks and the VMA's flags permit the swap-in. It is for a page fault if {@code fault}, and otherwise
+     * for swapoff.
+     */
+    private boolean maySwapIn(int mm, byte vma, boolean fault) {
+        return fault ? singlePage.permitsReadFault(mm, vma) : !k.calls.writeLocked(mm);
+    }
+
+    private void advanceToFreeFrame() {
+        int frame = frameCursor;
+        while (frame < frameWords.length && !FrameWord.isFree(frameWords[frame])) {
+            frame++;
+        }
+        frameCursor = Ids.pfn(frame);
+    }
+
+    /** Whether the search has found a free frame, and that frame has no flags left over from its last use. */
+    private boolean cursorIsAtUsableFrame() {
+        return frameCursor < frameWords.length && frameWords[frameCursor] == FrameWord.UNUSED;
     }
 
     /** Runs the fast loop from {@link #frameCursor}, if the arch code allows it. Returns the number of pages. */
@@ -198,100 +213,5 @@ final class SwapInRuns extends PteRuns {
     /** The last frame that {@link #swapInRun} examined. The frames that it passed before are all in use. */
     int lastFrame() {
         return Math.min(frameCursor, frameWords.length);
-    }
-
-    /** Advances the cursor to the next free frame. Returns whether one exists and has no leftover flags. */
-    private boolean advanceToFreeFrame() {
-        int frame = frameCursor;
-        while (frame < frameWords.length && !FrameWord.isFree(frameWords[frame])) {
-            frame++;
-        }
-        frameCursor = Ids.pfn(frame);
-        return frame < frameWords.length && frameWords[frame] == FrameWord.UNUSED;
-    }
-
-    /**
-     * Whether the locks and the VMA's flags permit the swap-in. It is for a page fault if {@code fault}, and otherwise
-     * for swapoff.
-     */
-    private boolean maySwapIn(int mm, byte vma, boolean fault) {
-        return fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm);
-    }
-
-    /** Whether a read fault may start: the VMA with these flags is private and readable, and mmap_lock is free. */
-    private boolean permitsReadFault(int mm, byte vma) {
-        // A guard returns the reason for a rejection, or null if there is none.
-        return VmaFlags.mapped(vma)
-                && !VmaFlags.shared(vma)
-                && VmaFlags.prot(vma).readable()
-                && k.guards.canBeginCall(mm) == null;
-    }
-
-    // ---- a page at a time
-
-    /** Whether a fault on this swap entry in a private VMA may start and read the slot. */
-    boolean faultCanRead(int mm, @VpnNo int va, @SlotNo int slot) {
-        // The guard returns null if the slot can be read.
-        return permitsReadFault(mm, k.mms.vma(mm, va)) && k.guards.canReadSlot(slot) == null;
-    }
-
-    /**
-     * Reads a slot into a free frame and maps it. The page leaves the swap cache if the swap count drops to 0.
-     *
-     * <p>An ordinary swap-in may have to wait until memory is reserved for the page's tags, or until another task has
-     * initialised them. Neither happens here. This class is used only if every frame has memory for its tags, and no
-     * other task knows the new page.
-     *
-     * @param fault true for a page fault, false for swapoff
-     */
-    void swapIn(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
-        if (swap.count(slot) == 1) {
-            swapInAlone(mm, va, slot, pfn, fault);
-        } else {
-            swapInShared(mm, va, slot, pfn, fault);
-        }
-    }
-
-    /** Swap-in with swap count 1. Skips the swap cache, which the page would leave immediately. */
-    private void swapInAlone(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
-        frames.allocate(pfn);
-        k.arch.prepNewPage(pfn, /* zero= */ false, /* zeroTags= */ false);
-        k.arch.swapSlotRead(slot);
-        frames.setData(pfn, swap.data(slot));
-        k.arch.swapCacheRead(slot, pfn);
-        long pte = k.mapping.swapInPte(mm, va, pfn);
-        int at = tables.index(mm, va);
-        long oldPte = ptes[at];
-        frames.setAnonExclusive(pfn, PteCodec.swapExclusive(oldPte));
-        k.arch.swapRestoreFolio(slot, pfn, /* pages= */ 1);
-        k.arch.restoreOne(mm, va, pte, slot, pfn);
-        frames.addRmap(pfn);
-        if (needsSetPteHook(pte, pfn)) {
-            k.arch.setPte(mm, va, pte);
-        }
-        ptes[at] = pte;
-        tables.widenPfnBounds(mm, pfn, /* count= */ 1);
-        tables.changedAll(at, oldPte, pte, /* count= */ 1);
-        if (fault) {
-            k.arch.doSwapPage(mm, va, pte, slot, pfn);
-        }
-        // The slot is about to be freed, so the page must be written again before it can be reclaimed.
-        frames.setDirty(pfn, true);
-        k.release.swapFree(slot);
-    }
-
-    /** Swap-in of a shared slot. The page stays in the swap cache and is not exclusive. */
-    private void swapInShared(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
-        Readahead.intoCache(k, slot, pfn);
-        long pte = k.mapping.swapInPte(mm, va, pfn);
-        // Take a reference for the new mapping.
-        frames.get(pfn);
-        k.mapping.swapRestore(slot, pfn);
-        k.arch.restoreOne(mm, va, pte, slot, pfn);
-        k.mapping.map(mm, va, pte);
-        if (fault) {
-            k.arch.doSwapPage(mm, va, pte, slot, pfn);
-        }
-        k.release.swapFree(slot);
     }
 }

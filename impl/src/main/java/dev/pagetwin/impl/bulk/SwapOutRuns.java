@@ -2,12 +2,10 @@ package dev.pagetwin.impl.bulk;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
-import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.page.FrameWord;
 import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -15,43 +13,33 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Speeds up the swap-out of many pages. These methods reach the same state as the simulated kernel's ordinary reclaim
- * code, but with less work. There are two entry points:
+ * Speeds up reclaim, by swapping out a <em>run</em> of consecutive pages to consecutive slots at once. The result is
+ * that of the simulated kernel's ordinary code. Most arch hooks are skipped, so the arch code must guarantee that they
+ * would do nothing.
  *
- * <ul>
- *   <li>{@link #swapOutRun} swaps out a <em>run</em> of consecutive pages to consecutive slots. It skips most arch
- *       hooks, and so runs only if the arch code guarantees that they would do nothing.
- *   <li>{@link #swapOut} swaps out one page, and needs no such guarantee.
- * </ul>
+ * <p>Only the common case is handled: an order-0, unlocked page whose only reference is one PTE. A <em>fast loop</em>
+ * swaps out the pages that have no memory tags. It stops at a tagged page, which {@link #swapOutOne} swaps out with the
+ * hook that saves tags. Then the fast loop goes on.
  *
- * <p>Both accept only a <em>private</em> page: an order-0, unlocked, swappable page whose only reference is one PTE.
- * The PTE must be <em>simple</em>: it maps neither the zero page nor a part of a contpte block.
- *
- * <p>The code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and {@code at}
- * is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
+ * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and
+ * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
  */
 final class SwapOutRuns extends PteRuns {
-    /** Used only to free pages. */
-    private final ZapRuns zap;
+    private final SinglePageSwapOut singlePage;
 
-    /** Whether the hooks for unmapping a page and dropping it from the swap cache do nothing. */
-    private final boolean unmapHooksAreNoOps;
+    /**
+     * Whether no hook is needed for an untagged page. The hooks that unmap it, save its tags and drop it from the swap
+     * cache then do nothing, and the hook that frees it only clears its tag flags.
+     */
+    private final boolean canSkipHooks;
 
-    /** Whether the swap-out hook does nothing for an untagged page. */
-    private final boolean skipsUntagged;
-
-    /** Whether the hook for freeing a page only clears its tag flags. */
-    private final boolean freeClearsFlags;
-
-    SwapOutRuns(Core k, Set<Guarantee> guarantees, ZapRuns zap) {
+    SwapOutRuns(Core k, Set<Guarantee> guarantees, SinglePageSwapOut singlePage) {
         super(k, guarantees);
-        this.zap = zap;
-        unmapHooksAreNoOps = guarantees.contains(Guarantee.UNMAP_IDLE);
-        skipsUntagged = guarantees.contains(Guarantee.SAVE_SKIPS_UNTAGGED);
-        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
+        this.singlePage = singlePage;
+        canSkipHooks = guarantees.contains(Guarantee.UNMAP_IDLE)
+                && guarantees.contains(Guarantee.SAVE_SKIPS_UNTAGGED)
+                && guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
-
-    // ---- a run of pages
 
     /**
      * Swaps out up to {@code max} pages from {@code va} to the slots from {@code slot} on, unless the VMA has
@@ -59,14 +47,12 @@ final class SwapOutRuns extends PteRuns {
      */
     int swapOutRun(int mm, @VpnNo int va, int max, @SlotNo int slot) {
         byte vma = k.mms.vma(mm, va);
-        boolean canSkipHooks = unmapHooksAreNoOps && skipsUntagged && freeClearsFlags;
-        // These conditions cannot change during the run, so they are tested only once. wordsHoldAllState() means that
-        // no page is pinned or has a migration destination, which the fast loop could not see in frameWords.
+        // These conditions cannot change during the run, so they are tested only once.
         boolean canBatch = canSkipHooks
                 && frames.wordsHoldAllState()
                 && !VmaFlags.locked(vma)
-                && permitsReclaim(mm)
-                && canAllocateSlot(slot);
+                && singlePage.permitsReclaim(mm)
+                && singlePage.canAllocateSlot(slot);
         if (!canBatch) {
             return 0;
         }
@@ -79,12 +65,11 @@ final class SwapOutRuns extends PteRuns {
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, Math.min(max, slotsLeft)));
         long firstPte = ptes[at];
         int i = 0;
-        // The fast loop stops at a tagged page. That page is swapped out alone, and then the fast loop goes on.
         while (i < count) {
             int swappedOut = swapOutUntagged(ptes, at + i, count - i, frameWords, swap, Ids.slot(slot + i));
             swap.accountForAllocated(device, swappedOut);
-            // countBatched() updates a statistic, and returns its second argument.
-            i += countBatched(FastLoop.SWAP_OUT, swappedOut);
+            countBatched(FastLoop.SWAP_OUT, swappedOut);
+            i += swappedOut;
             boolean swappedOutAnother = i < count && swapOutOne(at + i, Ids.slot(slot + i));
             if (!swappedOutAnother) {
                 break;
@@ -110,8 +95,8 @@ final class SwapOutRuns extends PteRuns {
             }
             int pfn = PteCodec.pfn(pte);
             long structPage = frameWords[pfn];
-            boolean isPrivateAndUntagged = FrameWord.isPrivate(structPage) && !FrameWord.isTagged(structPage);
-            if (!isPrivateAndUntagged || !swap.isFree(Ids.slot(slot + i))) {
+            boolean needsNoHook = FrameWord.isPrivate(structPage) && !FrameWord.isTagged(structPage);
+            if (!needsNoHook || !swap.isFree(Ids.slot(slot + i))) {
                 return i;
             }
             // The caller adds these slots to the device's count of used slots.
@@ -133,99 +118,7 @@ final class SwapOutRuns extends PteRuns {
         // Take the free slot, by raising its swap count from 0 to 1.
         swap.duplicate(slot);
         ptes[at] = swap.entry(slot, frames.anonExclusive(pfn));
-        writeAndFree(pfn, slot);
+        singlePage.writeAndFree(pfn, slot);
         return true;
-    }
-
-    /**
-     * Writes out and frees a page whose PTE has just become a swap entry. If saving its tags fails, the page is put in
-     * the swap cache instead.
-     */
-    private void writeAndFree(@PfnNo int pfn, @SlotNo int slot) {
-        // The hook may allocate memory only between these two calls. NEVER means that no failure is injected.
-        k.tagAccess.beginAllocations(FailNth.NEVER);
-        boolean saved = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
-        k.tagAccess.endAllocations();
-        if (saved) {
-            swap.setData(slot, frames.data(pfn));
-            zap.free(pfn);
-        } else {
-            // Drop the old PTE's mapping and reference.
-            frames.drop(pfn, /* dirty= */ true);
-            k.release.addToSwapCache(pfn, slot);
-        }
-    }
-
-    // ---- a page at a time
-
-    /** Whether reclaim may unmap pages of the address space: no call in progress holds a page table lock. */
-    boolean permitsReclaim(int mm) {
-        // The lock is held by a THP collapse, and by an mprotect that has found a page untagged or is clearing its
-        // tags.
-        return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm) && !k.calls.sawUntagged(mm);
-    }
-
-    /**
-     * Swaps out one page, doing all the work from {@code add_to_swap} to {@code __remove_mapping}. Returns false,
-     * changing nothing, if the page or the slot is not eligible.
-     */
-    boolean swapOut(int mm, @VpnNo int va, @SlotNo int slot) {
-        long pte = k.mms.pte(mm, va);
-        @PfnNo int pfn = PteCodec.pfn(pte);
-        boolean eligible = isSimplePresent(pte)
-                && frames.isPrivate(pfn)
-                && !VmaFlags.locked(k.mms.vma(mm, va))
-                && canAllocateSlot(slot);
-        if (!eligible) {
-            return false;
-        }
-        if (!unmapHooksAreNoOps) {
-            unmapWithHooks(mm, va, pte, pfn, slot);
-            return true;
-        }
-        swap.duplicate(slot);
-        replacePte(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
-        writeAndFree(pfn, slot);
-        return true;
-    }
-
-    /** Whether the slot is free, its device is on, and no device of higher priority has room. */
-    private boolean canAllocateSlot(@SlotNo int slot) {
-        // The guard returns the reason for a rejection, or null if there is none.
-        return k.guards.canAllocSlots(slot, /* order= */ 0) == null;
-    }
-
-    private void replacePte(int at, long oldPte, long newPte) {
-        ptes[at] = newPte;
-        tables.changedAll(at, oldPte, newPte, /* count= */ 1);
-    }
-
-    /**
-     * Swaps out one page through the swap cache, and calls all hooks. The arch code may save the tags when the page is
-     * unmapped, or when it is written. If saving fails at either point, the page stays in memory.
-     */
-    private void unmapWithHooks(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot) {
-        k.release.addToSwapCache(pfn, slot);
-        frames.setDirty(pfn, true);
-        swap.duplicate(slot);
-        k.tagAccess.beginAllocations(FailNth.NEVER);
-        boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
-        k.tagAccess.endAllocations();
-        if (!saved) {
-            // The PTE stays, so undo swap.duplicate().
-            k.release.swapFree(slot);
-            return;
-        }
-        k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
-        // Drop the mapping and its reference.
-        frames.drop(pfn, /* dirty= */ false);
-        k.tagAccess.beginAllocations(FailNth.NEVER);
-        boolean readyToWrite = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
-        if (readyToWrite) {
-            swap.setData(slot, frames.data(pfn));
-            k.arch.swapCacheDropped(pfn, slot);
-            k.release.deleteFromSwapCache(pfn);
-        }
-        k.tagAccess.endAllocations();
     }
 }

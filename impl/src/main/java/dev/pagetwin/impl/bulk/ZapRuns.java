@@ -46,19 +46,17 @@ final class ZapRuns extends PteRuns {
         // The page tables keep counters for each block of 512 PTEs. The run stays within one block, so that one update
         // of the counters suffices below.
         int count = limitToBlock(at, max);
-        boolean anyPins = !k.mms.noPins();
+        boolean anyPins = !k.mms.pins().isEmpty();
         long firstPte = ptes[at];
         boolean swapped = PteCodec.isSwap(firstPte);
-        // wordsHoldAllState() means that no page is pinned or has a migration destination, which the fast loop could
-        // not see in frameWords.
+        // The fast loop reads only frameWords, which shows neither pins nor migration destinations.
         boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.wordsHoldAllState();
         int i = 0;
         while (i < count) {
-            // A "simple" present PTE maps neither the zero page nor a part of a contpte block.
             if (canUseFastLoop && isSimplePresent(ptes[at + i])) {
                 int zapped = zapPresentRun(ptes, at + i, count - i, frameWords, /* freesPages= */ freeClearsFlags);
-                // countBatched() updates a statistic, and returns its second argument.
-                i += countBatched(FastLoop.ZAP, zapped);
+                countBatched(FastLoop.ZAP, zapped);
+                i += zapped;
             }
             boolean zappedAnother = i < count && zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins);
             if (!zappedAnother) {
@@ -78,10 +76,10 @@ final class ZapRuns extends PteRuns {
      */
     private int zapPresentRun(long[] ptes, int at, int count, long[] frameWords, boolean freesPages) {
         // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special and contiguous.
-        long kind = PteCodec.mappingBits(ptes[at]);
+        long commonBits = PteCodec.mappingBits(ptes[at]);
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];
-            if (PteCodec.mappingBits(pte) != kind) {
+            if (PteCodec.mappingBits(pte) != commonBits) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
@@ -106,7 +104,7 @@ final class ZapRuns extends PteRuns {
 
     /**
      * Zaps one PTE. Returns false, changing nothing, if the PTE does not belong to the run. A run consists either of
-     * swap entries, or of simple present PTEs that map order-0 pages outside the swap cache.
+     * swap entries, or of PTEs that map order-0 pages outside the swap cache.
      *
      * @param swapped whether the run consists of swap entries
      * @param anyPins whether any page is pinned
@@ -124,7 +122,7 @@ final class ZapRuns extends PteRuns {
         ptes[at] = PteCodec.NONE;
         if (anyPins) {
             // If a page was pinned through this address, record that it is no longer mapped here.
-            k.mms.displacePin(mm, va);
+            k.mms.pins().markUnmapped(mm, va);
         }
         if (swapped) {
             k.zap.freeSwapAndCache(swap.slot(pte));

@@ -13,33 +13,19 @@ import java.util.Objects;
 /**
  * All address spaces ({@code mm_struct}) of the simulated kernel: their VMAs, page tables and pins.
  *
- * <p>An address space is identified by a number, {@code mm}, and a virtual page in it by another, {@code va}. A
- * <em>pin</em> is a reference that {@code pin_user_pages} has taken on the page at an address. The machine has at most
- * one file, a shmem file, which all shared VMAs map.
+ * <p>An address space is identified by a number, {@code mm}, and a virtual page in it by another, {@code va}.
  *
- * <p>There are no VMA objects. Instead, arrays record for each virtual page the flags of its VMA and, in a shared VMA,
- * its offset in the shmem file. These arrays, like the arrays of PTEs and pins, are indexed by
- * {@code mm * pagesPerMm + va}.
+ * <p>There are no VMA objects. Instead, each virtual page has a byte with the flags of its VMA, so a VMA of four pages
+ * is just four equal bytes. The arrays are indexed by {@code mm * pagesPerMm + va}. For example, with 8 pages in each
+ * address space, page 3 of address space 1 has its VMA flags in {@code vmas[11]} and its PTE in {@code ptes[11]}. All
+ * shared VMAs map the machine's only file, a shmem file.
  *
- * <p>For example, with 8 pages in each address space, page 3 of address space 1 has the index 11. {@code vmas[11]}
- * holds its VMA flags, {@code ptes[11]} its PTE, and element 11 of {@code pins} the page that was pinned through this
- * address. A VMA of four pages is just four equal bytes in {@code vmas}.
- *
- * <p>There is no PMD level either. A PMD mapping (a huge page) is stored as one PTE value for each of its pages, and a
- * bit in {@link #pmdBitmap} marks the range as PMD-mapped.
- *
- * <p>On arm64, the PTEs of a <em>contpte block</em> share one TLB entry, and hardware may set the young or dirty bit in
- * any PTE of the block. {@link #pte} gathers these bits from the whole block, and {@link #rawPte} does not.
+ * <p>There is no PMD level either. A PMD mapping (a huge page) is stored as one PTE for each of its pages, and is
+ * marked in a {@link PmdBitmap}.
  */
 public final class AddressSpaces {
     /** The file offset of a page that is not in a shared VMA. */
     private static final int NO_OFFSET = -1;
-
-    /** A bit of {@link #pinFlags}: the pin was taken for writing. */
-    private static final int PIN_WRITE = 1;
-
-    /** A bit of {@link #pinFlags}: the process has not unmapped or moved the page since it pinned the page. */
-    private static final int PIN_STILL_MAPPED = 1 << 1;
 
     /** The number of address spaces. */
     private final int mmCount;
@@ -61,26 +47,14 @@ public final class AddressSpaces {
     /** The shmem offset of each virtual page. Has length 0 if there is no file. */
     private final SparseIntArray offsets;
 
-    /** The page that was pinned at each virtual page. It stays pinned if the address is unmapped. */
-    private final SparseIntArray pins;
-
-    /** {@link #PIN_WRITE} and {@link #PIN_STILL_MAPPED} for each pin. */
-    private final SparseIntArray pinFlags;
-
     /** For each address space, how many of its pages lie in VMAs with memory tagging ({@code VM_MTE}). */
     private final int[] mtePages;
 
     /** log2 of the pages per PMD; 0 if there are no PMD mappings. */
     private final int pmdOrder;
 
-    /** The number of bytes that each address space has in {@link #pmdBitmap}. */
-    private final int bitmapBytesPerMm;
-
-    /** One bit for each PMD-sized range of each address space, set if it holds a PMD mapping or migration entry. */
-    private final byte[] pmdBitmap;
-
-    /** The number of bits set in {@link #pmdBitmap}. */
-    private int pmdCount;
+    private final PmdBitmap pmdBitmap;
+    private final PinTable pins;
 
     public AddressSpaces(Geometry geometry, PageTables tables) {
         this.tables = tables;
@@ -91,14 +65,25 @@ public final class AddressSpaces {
         vmas = new byte[mmCount * pagesPerMm];
         int filePages = geometry.offsets();
         offsets = new SparseIntArray(filePages == 0 ? 0 : mmCount * pagesPerMm, NO_OFFSET);
-        pins = new SparseIntArray(mmCount * pagesPerMm, Ids.NO_PFN);
-        pinFlags = new SparseIntArray(mmCount * pagesPerMm, /* defaultValue= */ 0);
         mtePages = new int[mmCount];
         pmdOrder = geometry.order();
-        int pmdRangesPerMm = pmdOrder == 0 ? 0 : pagesPerMm >> pmdOrder;
-        // One bit for each range, rounded up to whole bytes.
-        bitmapBytesPerMm = (pmdRangesPerMm + Byte.SIZE - 1) / Byte.SIZE;
-        pmdBitmap = new byte[mmCount * bitmapBytesPerMm];
+        pmdBitmap = new PmdBitmap(geometry, tables);
+        pins = new PinTable(mmCount, pagesPerMm);
+    }
+
+    /** The PTE-level accessors. Not for PMD-mapped ranges. */
+    public PageTables tables() {
+        return tables;
+    }
+
+    /** The pages that are pinned with {@code pin_user_pages}. */
+    public PinTable pins() {
+        return pins;
+    }
+
+    /** The number of the last virtual page, which is the same in all address spaces. */
+    public @VpnNo int lastVa() {
+        return Ids.vpn(pagesPerMm - 1);
     }
 
     // ---- existence
@@ -122,12 +107,8 @@ public final class AddressSpaces {
         if (hasFile()) {
             offsets.clear(mm * pagesPerMm, pagesPerMm);
         }
-        pins.clear(mm * pagesPerMm, pagesPerMm);
-        pinFlags.clear(mm * pagesPerMm, pagesPerMm);
-        if (pmdCount != 0) {
-            pmdCount -= countPmdsInBitmap(mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm);
-        }
-        Arrays.fill(pmdBitmap, mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm, (byte) 0);
+        pins.removeAll(mm);
+        pmdBitmap.clear(mm);
     }
 
     // ---- VMAs
@@ -256,7 +237,9 @@ public final class AddressSpaces {
     // ---- PTEs
 
     /**
-     * {@code ptep_get}: the PTE, in the format of {@link PteCodec}.
+     * {@code ptep_get}: the PTE, in the format of {@link PteCodec}. On arm64, a <em>contpte block</em> of PTEs shares
+     * one TLB entry, and hardware may set the young or dirty bit in any of them. The result has these bits from the
+     * whole block.
      *
      * @throws IndexOutOfBoundsException if {@code va} is outside the address space
      */
@@ -264,21 +247,14 @@ public final class AddressSpaces {
         return tables.get(mm, Ids.vpn(Objects.checkIndex(va, pagesPerMm)));
     }
 
+    /** The raw PTE, without young and dirty gathered from its contpte block. */
+    public long rawPte(int mm, @VpnNo int va) {
+        return ptes[mm * pagesPerMm + va];
+    }
+
     /** {@code set_pte_at}. Not for a PMD mapping. */
     public void setPte(int mm, @VpnNo int va, long pte) {
         tables.set(mm, va, pte);
-    }
-
-    /** {@code set_pmd_at}, for an empty or PMD-mapped range. A PMD is encoded as the PTE of its first page. */
-    public void setPmd(int mm, @VpnNo int first, long pmd) {
-        tables.setPmd(mm, first, 1 << pmdOrder, pmd);
-        setPmdMapped(mm, first, /* value= */ true);
-    }
-
-    /** {@code pmdp_huge_clear_flush}: leaves the range with empty PTEs. */
-    public void clearPmd(int mm, @VpnNo int first) {
-        tables.setPmd(mm, first, 1 << pmdOrder, PteCodec.NONE);
-        setPmdMapped(mm, first, /* value= */ false);
     }
 
     /**
@@ -301,20 +277,7 @@ public final class AddressSpaces {
         }
     }
 
-    /** The raw PTE, without young and dirty gathered from its contpte block. */
-    public long rawPte(int mm, @VpnNo int va) {
-        return ptes[mm * pagesPerMm + va];
-    }
-
-    /**
-     * Whether the PTE allows this access without any update. That matters for a CPU or device that cannot set the young
-     * and dirty bits itself: it faults unless the PTE is young already and, for a write, dirty already.
-     */
-    public boolean permits(int mm, @VpnNo int va, boolean write) {
-        long pte = ptes[mm * pagesPerMm + va];
-        boolean isWritableAndDirty = PteCodec.isWritableAndDirty(pte);
-        return PteCodec.isYoung(pte) && (write ? isWritableAndDirty : PteCodec.isValid(pte));
-    }
+    // ---- young and dirty bits
 
     /** A hardware read: marks the PTE or PMD young. */
     public void markYoung(int mm, @VpnNo int va) {
@@ -363,92 +326,47 @@ public final class AddressSpaces {
         return permits(mm, va, write);
     }
 
-    /** The PTE-level accessors. Not for PMD-mapped ranges. */
-    public PageTables tables() {
-        return tables;
+    /**
+     * Whether the PTE allows this access without any update. That matters for a CPU or device that cannot set the young
+     * and dirty bits itself: it faults unless the PTE is young already and, for a write, dirty already.
+     */
+    public boolean permits(int mm, @VpnNo int va, boolean write) {
+        long pte = ptes[mm * pagesPerMm + va];
+        return PteCodec.isYoung(pte) && (write ? PteCodec.isWritableAndDirty(pte) : PteCodec.isValid(pte));
+    }
+
+    // ---- PMDs
+
+    /** {@code set_pmd_at}, for an empty or PMD-mapped range. A PMD is encoded as the PTE of its first page. */
+    public void setPmd(int mm, @VpnNo int first, long pmd) {
+        tables.setPmd(mm, first, 1 << pmdOrder, pmd);
+        setPmdMapped(mm, first, /* value= */ true);
+    }
+
+    /** {@code pmdp_huge_clear_flush}: leaves the range with empty PTEs. */
+    public void clearPmd(int mm, @VpnNo int first) {
+        tables.setPmd(mm, first, 1 << pmdOrder, PteCodec.NONE);
+        setPmdMapped(mm, first, /* value= */ false);
     }
 
     /** Whether the page is PMD-mapped ({@code pmd_leaf}). */
     public boolean isPmdMapped(int mm, int va) {
-        int range = va >> pmdOrder;
-        // The pages after the last whole PMD-sized range have no bit.
-        int wholeRanges = pagesPerMm >> pmdOrder;
-        if (pmdOrder == 0 || range >= wholeRanges) {
-            return false;
-        }
-        return (pmdBitmap[bitmapIndex(mm, range)] & bitmapMask(range)) != 0;
-    }
-
-    /** The byte of {@link #pmdBitmap} that has the bit of a PMD-sized range. */
-    private int bitmapIndex(int mm, int range) {
-        return mm * bitmapBytesPerMm + range / Byte.SIZE;
-    }
-
-    /** The bit of a PMD-sized range within its byte. */
-    private static int bitmapMask(int range) {
-        return 1 << (range % Byte.SIZE);
+        return pmdOrder != 0 && pmdBitmap.isSet(mm, va);
     }
 
     /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
     public void setPmdMapped(int mm, int va, boolean value) {
-        int index = bitmapIndex(mm, va >> pmdOrder);
-        int bit = bitmapMask(va >> pmdOrder);
-        boolean wasSet = (pmdBitmap[index] & bit) != 0;
-        if (value != wasSet) {
-            pmdCount += value ? 1 : -1;
-        }
-        pmdBitmap[index] = (byte) (value ? pmdBitmap[index] | bit : pmdBitmap[index] & ~bit);
+        pmdBitmap.set(mm, va, value);
     }
 
     /** The number of PMD mappings of a folio in all address spaces. */
     public int pmdMappingsOf(@PfnNo int head) {
-        return countPmdsOf(head, /* withMigrationEntries= */ false);
+        return pmdBitmap.countPmdsOf(head, /* withMigrationEntries= */ false);
     }
 
     /** The number of PMD mappings and PMD migration entries of a folio in all address spaces. */
     public int pmdEntriesOf(@PfnNo int head) {
-        return countPmdsOf(head, /* withMigrationEntries= */ true);
-    }
-
-    /**
-     * Counts the PMDs that refer to the folio with this head page, by walking {@link #pmdBitmap}. Two tests in the loop
-     * conditions only save time. {@code pmdCount > 0} skips the walk if there are no PMDs. {@code mayMap} skips an
-     * address space if the folio lies outside the range of PFNs that it has ever mapped.
-     */
-    private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
-        int pmds = 0;
-        for (int mm = 0; mm < mmCount && pmdCount > 0; mm++) {
-            for (int i = 0; i < bitmapBytesPerMm && tables.mayMap(mm, head); i++) {
-                int bitmapByte = Byte.toUnsignedInt(pmdBitmap[mm * bitmapBytesPerMm + i]);
-                // Each set bit is a PMD. Visit them from the lowest: "bits &= bits - 1" clears the lowest set bit.
-                for (int bits = bitmapByte; bits != 0; bits &= bits - 1) {
-                    int range = i * Byte.SIZE + Integer.numberOfTrailingZeros(bits);
-                    int va = range << pmdOrder;
-                    if (refersTo(ptes[mm * pagesPerMm + va], head, withMigrationEntries)) {
-                        pmds++;
-                    }
-                }
-            }
-        }
-        return pmds;
-    }
-
-    /** Whether the PTE maps the page {@code head}. With {@code withMigrationEntries}, a migration entry counts too. */
-    private static boolean refersTo(long pte, @PfnNo int head, boolean withMigrationEntries) {
-        boolean maps = PteCodec.isPresent(pte) && PteCodec.pfn(pte) == head;
-        if (maps) {
-            return true;
-        }
-        return withMigrationEntries && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head;
-    }
-
-    /** The number of bits set in the bytes of {@link #pmdBitmap} from {@code from} up to {@code to}, exclusive. */
-    private int countPmdsInBitmap(int from, int to) {
-        int pmds = 0;
-        for (int i = from; i < to; i++) {
-            pmds += Integer.bitCount(Byte.toUnsignedInt(pmdBitmap[i]));
-        }
-        return pmds;
+        return pmdBitmap.countPmdsOf(head, /* withMigrationEntries= */ true);
     }
 
     /** The size of the mapping in pages: 1, or the PMD size. */
@@ -462,9 +380,21 @@ public final class AddressSpaces {
         return Ids.vpn(range << pmdOrder);
     }
 
+    // ---- searches for PTEs
+
     /** The address of the first non-empty PTE from {@code first} to {@code last}, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.ALL);
+    }
+
+    /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */
+    public @VpnNo int firstSwapped(int mm, int first, int last) {
+        return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
+    }
+
+    /** The first present PTE or migration entry from first to last, or {@link Ids#NO_VPN}. */
+    public @VpnNo int firstWithPage(int mm, int first, int last) {
+        return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);
     }
 
     /**
@@ -477,16 +407,6 @@ public final class AddressSpaces {
         int index = tables.firstOfKinds(base + first, base + last, kinds);
         // The search returns an index past the range if it finds nothing.
         return index <= base + last ? Ids.vpn(index - base) : Ids.NO_VPN;
-    }
-
-    /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */
-    public @VpnNo int firstSwapped(int mm, int first, int last) {
-        return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
-    }
-
-    /** The first present PTE or migration entry from first to last, or {@link Ids#NO_VPN}. */
-    public @VpnNo int firstWithPage(int mm, int first, int last) {
-        return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);
     }
 
     /** Whether some migration entry, of any address space, refers to the page. */
@@ -503,49 +423,6 @@ public final class AddressSpaces {
         return false;
     }
 
-    /** The number of the last virtual page, which is the same in all address spaces. */
-    public @VpnNo int lastVa() {
-        return Ids.vpn(pagesPerMm - 1);
-    }
-
-    // ---- pins
-
-    /** The page that was pinned at this address, or {@link Ids#NO_PFN}. */
-    public @PfnNo int pin(int mm, @VpnNo int va) {
-        return Ids.pfn(pins.get(mm * pagesPerMm + va));
-    }
-
-    /** Whether no page is pinned. */
-    public boolean noPins() {
-        return pins.isAllDefault() && pinFlags.isAllDefault();
-    }
-
-    /** Whether the pin has {@code FOLL_WRITE}. */
-    public boolean pinWrite(int mm, @VpnNo int va) {
-        return (pinFlags.get(mm * pagesPerMm + va) & PIN_WRITE) != 0;
-    }
-
-    /** Whether the process has neither unmapped nor moved the page since pinning it. */
-    public boolean pinPlaced(int mm, @VpnNo int va) {
-        return (pinFlags.get(mm * pagesPerMm + va) & PIN_STILL_MAPPED) != 0;
-    }
-
-    public void setPin(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
-        pins.set(mm * pagesPerMm + va, pfn);
-        pinFlags.set(mm * pagesPerMm + va, PIN_STILL_MAPPED | (write ? PIN_WRITE : 0));
-    }
-
-    /** Records that the page pinned here, if any, was unmapped or moved. */
-    public void displacePin(int mm, @VpnNo int va) {
-        int index = mm * pagesPerMm + va;
-        pinFlags.set(index, pinFlags.get(index) & ~PIN_STILL_MAPPED);
-    }
-
-    public void removePin(int mm, @VpnNo int va) {
-        pins.set(mm * pagesPerMm + va, Ids.NO_PFN);
-        pinFlags.set(mm * pagesPerMm + va, 0);
-    }
-
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {
@@ -554,8 +431,7 @@ public final class AddressSpaces {
         out.put(vmas);
         offsets.save(out);
         pins.save(out);
-        pinFlags.save(out);
-        out.put(pmdBitmap);
+        pmdBitmap.save(out);
     }
 
     public void load(Snapshot.Reader in) {
@@ -564,11 +440,9 @@ public final class AddressSpaces {
         in.get(vmas);
         offsets.load(in);
         pins.load(in);
-        pinFlags.load(in);
-        in.get(pmdBitmap);
+        pmdBitmap.load(in);
         // A snapshot has no counters, so compute them again.
         tables.rebuildAfterLoad();
-        pmdCount = countPmdsInBitmap(0, pmdBitmap.length);
         for (int mm = 0; mm < mmCount; mm++) {
             mtePages[mm] = countMtePages(mm);
         }
@@ -593,10 +467,7 @@ public final class AddressSpaces {
                 return "mm " + mm + ": counts " + mtePages[mm] + " VM_MTE pages, has " + countMtePages(mm);
             }
         }
-        int markedRanges = countPmdsInBitmap(0, pmdBitmap.length);
-        if (pmdCount != markedRanges) {
-            return "page tables: count " + pmdCount + " PMD mappings, have " + markedRanges;
-        }
-        return tables.miscounted();
+        String wrongPmdCount = pmdBitmap.miscounted();
+        return wrongPmdCount.isEmpty() ? tables.miscounted() : wrongPmdCount;
     }
 }

@@ -28,47 +28,6 @@ import org.apiguardian.api.API;
  *  1     0       0     writable, and just written: hardware has cleared RDONLY
  *  1     0       1     writable and dirty, in the form that canonical() returns
  * </pre>
- *
- * <p><b>Other terms.</b> A <em>contpte block</em> is an aligned group of PTEs that share one TLB entry. A page is
- * <em>exclusive</em> if only one process has it ({@code PageAnonExclusive}). Tags are MTE's memory tags.
- *
- * <table>
- *   <caption>A present PTE</caption>
- *   <tr><th>bits</th><th>meaning</th></tr>
- *   <tr><td>0</td><td>valid: the hardware walks it. Clear in a PROT_NONE PTE</td></tr>
- *   <tr><td>1</td><td>page descriptor</td></tr>
- *   <tr><td>4..2</td><td>AttrIndx: 0 normal memory, 1 normal memory with tags</td></tr>
- *   <tr><td>6</td><td>AP[1]: user access</td></tr>
- *   <tr><td>7</td><td>AP[2], RDONLY: read-only to hardware. In a writable PTE it means clean</td></tr>
- *   <tr><td>9..8</td><td>inner shareable</td></tr>
- *   <tr><td>10</td><td>AF, the access flag: young</td></tr>
- *   <tr><td>11</td><td>nG: not global</td></tr>
- *   <tr><td>47..12</td><td>page frame number</td></tr>
- *   <tr><td>51</td><td>DBM: the PTE is writable; a first write clears RDONLY</td></tr>
- *   <tr><td>52</td><td>CONT: part of a contpte block</td></tr>
- *   <tr><td>53, 54</td><td>PXN, UXN: execute-never</td></tr>
- *   <tr><td>55</td><td>software: dirty</td></tr>
- *   <tr><td>56</td><td>software: special, not refcounted. Used only for the zero page, with PFN 0</td></tr>
- *   <tr><td>58</td><td>software: PROT_NONE, mapped though not valid</td></tr>
- *   <tr><td>60</td><td>software: fault on access, PROT_NONE until memory is reserved for the page's tags</td></tr>
- * </table>
- *
- * <table>
- *   <caption>A swap entry: bits 0, 1 and 58 are 0</caption>
- *   <tr><th>bits</th><th>meaning</th></tr>
- *   <tr><td>2</td><td>the page was exclusive</td></tr>
- *   <tr><td>7..3</td><td>type: the number of the swap device, or a migration type</td></tr>
- *   <tr><td>57..8</td><td>swap offset in pages. Page 0 is the swap header, so no swap entry is 0</td></tr>
- * </table>
- *
- * <table>
- *   <caption>A migration entry: a swap entry with a reserved type</caption>
- *   <tr><th>bits</th><th>meaning</th></tr>
- *   <tr><td>7..3</td><td>type: 29 read-only, 30 read-only and exclusive, 31 writable</td></tr>
- *   <tr><td>43..8</td><td>page frame number</td></tr>
- *   <tr><td>44</td><td>unused: reserved for the young bit, but a remapped PTE is always young here</td></tr>
- *   <tr><td>45</td><td>the PTE that it replaces was dirty</td></tr>
- * </table>
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class PteCodec {
@@ -87,25 +46,54 @@ public final class PteCodec {
     /** The type of a migration entry that may be remapped writable. */
     public static final int MIGRATION_WRITE = 31;
 
-    // The fields of a present PTE, as in the first table above.
+    // ---- The layout of a present PTE, from the lowest bit up.
+
+    /** Hardware may use the PTE. Clear in a PROT_NONE PTE. */
     private static final long VALID = 1;
+
+    /** The PTE is a page descriptor. */
     private static final long PAGE = 1L << 1;
+
+    /** AttrIndx: 0 for normal memory, and 1 for normal memory with MTE's memory tags. */
     private static final long ATTR_MASK = 7L << 2;
+
     private static final long ATTR_NORMAL_TAGGED = 1L << 2;
+
+    /** AP[1]: user space has access. */
     private static final long USER = 1L << 6;
+
+    /** AP[2]: read-only to hardware. In a writable PTE it means clean. */
     private static final long RDONLY = 1L << 7;
+
     private static final long INNER_SHAREABLE = 3L << 8;
+
+    /** AF: the PTE is young. */
     private static final long ACCESS_FLAG = 1L << 10;
+
     private static final long NOT_GLOBAL = 1L << 11;
     private static final int PFN_SHIFT = 12;
     private static final long PFN_MASK = (1L << 36) - 1;
     private static final long PFN_FIELD = PFN_MASK << PFN_SHIFT;
+
+    /** The dirty bit modifier: the PTE is writable, and a first write clears {@link #RDONLY}. */
     private static final long DBM = 1L << 51;
+
+    /** The PTE is part of a <em>contpte block</em>, an aligned group of PTEs that share one TLB entry. */
     private static final long CONT = 1L << 52;
+
+    /** PXN and UXN: execute-never. */
     private static final long NO_EXEC = 3L << 53;
+
+    /** A software bit: the PTE is dirty. */
     private static final long DIRTY = 1L << 55;
+
+    /** A software bit: the page is not refcounted. Used only for the zero page, with PFN 0. */
     private static final long SPECIAL = 1L << 56;
+
+    /** A software bit: the PTE maps a page, though it is not valid. */
     private static final long PROT_NONE = 1L << 58;
+
+    /** A software bit: the PTE is PROT_NONE until memory is reserved for the page's tags. */
     private static final long FAULT_ON_ACCESS = 1L << 60;
 
     /** The bits that every new present PTE has. */
@@ -124,19 +112,33 @@ public final class PteCodec {
             | PROT_NONE
             | FAULT_ON_ACCESS;
 
-    // The fields of swap and migration entries.
-    private static final int TYPE_SHIFT = 3;
-    private static final long TYPE_MASK = 31;
+    // ---- The layout of a swap entry. VALID, PAGE and PROT_NONE are clear. A migration entry is a swap entry with a
+    // reserved type, and with a PFN in place of the offset.
+
+    /** Only one process had the page ({@code PageAnonExclusive}). */
     private static final long SWAP_EXCLUSIVE = 1L << 2;
+
+    /** The type, in bits 3 to 7, is the number of the swap device, or a migration type. */
+    private static final int TYPE_SHIFT = 3;
+
+    private static final long TYPE_MASK = 31;
+
+    /** The offset, in bits 8 to 57, counts pages of the swap device. */
     private static final int OFFSET_SHIFT = 8;
+
     private static final long OFFSET_MASK = (1L << 50) - 1;
 
     /**
      * The swap header takes the first page of a device. The offset in a PTE counts that page, but the offsets that the
-     * methods take and return do not. So {@code swap(type, 0, exclusive)} stores the offset 1.
+     * methods take and return do not. So {@code swap(type, 0, exclusive)} stores the offset 1, and no swap
+     * entry equals {@link #NONE}.
      */
     private static final int HEADER_PAGES = 1;
 
+    /**
+     * The PTE that a migration entry replaces was dirty. Bit 44 is reserved for the young bit, but unused, since a
+     * remapped PTE is always young here.
+     */
     private static final long MIGRATION_DIRTY = 1L << 45;
 
     private PteCodec() {}
@@ -174,6 +176,11 @@ public final class PteCodec {
         return (pte & (VALID | PROT_NONE)) != 0;
     }
 
+    /** {@code pte_valid}. */
+    public static boolean isValid(long pte) {
+        return (pte & VALID) != 0;
+    }
+
     /** {@code pte_pfn}. The PTE must be present. */
     public static @PfnNo int pfn(long pte) {
         return Ids.pfn((int) ((pte >>> PFN_SHIFT) & PFN_MASK));
@@ -182,6 +189,33 @@ public final class PteCodec {
     /** Replaces the PFN of a present PTE. */
     public static long withPfn(long pte, @PfnNo int pfn) {
         return (pte & ~PFN_FIELD) | ((long) pfn << PFN_SHIFT);
+    }
+
+    /** A present PTE with its PFN masked out. */
+    public static long withoutPfn(long pte) {
+        return pte & ~PFN_FIELD;
+    }
+
+    /** {@code pte} with the PFN of {@code other}. Both must be present. */
+    public static long withPfnOf(long pte, long other) {
+        return withoutPfn(pte) | (other & PFN_FIELD);
+    }
+
+    /** {@code pte_advance_pfn}; {@code frames} may be negative. */
+    public static long advance(long pte, int frames) {
+        return pte + ((long) frames << PFN_SHIFT);
+    }
+
+    /**
+     * The PTE for page number {@code index} of a huge page. {@code pmd} is the huge page's entry, encoded like the PTE
+     * of its first page. It may be present, a migration entry or empty.
+     */
+    public static long ofPmd(long pmd, int index) {
+        if (isMigration(pmd)) {
+            // A migration entry keeps its PFN in the offset field.
+            return pmd + ((long) index << OFFSET_SHIFT);
+        }
+        return pmd == NONE ? NONE : advance(pmd, index);
     }
 
     /** The protection of a present PTE. */
@@ -206,6 +240,13 @@ public final class PteCodec {
     public static boolean exposesTags(long pte) {
         return (pte & (VALID | USER)) == (VALID | USER) && isTagged(pte);
     }
+
+    /** The PTE with the memory attribute of another ({@code PTE_ATTRINDX}). */
+    public static long withAttrOf(long pte, long other) {
+        return (pte & ~ATTR_MASK) | (other & ATTR_MASK);
+    }
+
+    // ---- dirty
 
     /** {@code pte_dirty}: software or hardware dirty. */
     public static boolean isDirty(long pte) {
@@ -239,20 +280,28 @@ public final class PteCodec {
         return readOnly & ~CONT;
     }
 
-    // ---- fault-on-access PTEs
-
-    /**
-     * {@code PAGE_FAULT_ON_ACCESS}: makes the PTE {@code PROT_NONE}, and marks it as <em>waiting</em>. On some machines
-     * the kernel must reserve memory for a page's tags. The PTE waits for that, and an access meanwhile faults.
-     */
-    public static long waiting(long pte) {
-        long inaccessible = present(pfn(pte), Prot.NONE, isTagged(pte), isDirty(pte));
-        return FAULT_ON_ACCESS | withAccessFlagOf(inaccessible, pte);
+    /** The hardware update of a writable PTE on a write: sets the access flag and clears RDONLY. */
+    public static long hardwareDirty(long pte) {
+        return isWritable(pte) ? mkYoung(pte) & ~RDONLY : pte;
     }
 
-    /** {@code fault_on_access_pte}. */
-    public static boolean isWaiting(long pte) {
-        return isMapped(pte) && (pte & FAULT_ON_ACCESS) != 0;
+    /** Clears the hardware dirty state and keeps the software dirty bit. */
+    public static long softwareOnly(long pte) {
+        return pte | RDONLY;
+    }
+
+    /** Whether hardware can write without a fault or a PTE update. */
+    public static boolean isWritableAndDirty(long pte) {
+        return isValid(pte) && (pte & RDONLY) == 0;
+    }
+
+    /** Normalises the dirty state so that equivalent PTEs are equal. Keeps {@code PTE_CONT}. */
+    public static long canonical(long pte) {
+        if (!isPresent(pte) || !isWritable(pte)) {
+            return pte;
+        }
+        // A dirty writable PTE becomes dirty both in software (DIRTY set) and in hardware (RDONLY clear).
+        return isDirty(pte) ? (pte | DIRTY) & ~RDONLY : pte | RDONLY;
     }
 
     // ---- access flag
@@ -287,12 +336,23 @@ public final class PteCodec {
         return isYoung(other) ? youngPte : mkOld(youngPte);
     }
 
-    /** {@code pte_valid}. */
-    public static boolean isValid(long pte) {
-        return (pte & VALID) != 0;
+    // ---- fault-on-access PTEs
+
+    /**
+     * {@code PAGE_FAULT_ON_ACCESS}: makes the PTE {@code PROT_NONE}, and marks it as <em>waiting</em>. On some machines
+     * the kernel must reserve memory for a page's tags. The PTE waits for that, and an access meanwhile faults.
+     */
+    public static long waiting(long pte) {
+        long inaccessible = present(pfn(pte), Prot.NONE, isTagged(pte), isDirty(pte));
+        return FAULT_ON_ACCESS | withAccessFlagOf(inaccessible, pte);
     }
 
-    // ---- contiguous PTEs
+    /** {@code fault_on_access_pte}. */
+    public static boolean isWaiting(long pte) {
+        return isMapped(pte) && (pte & FAULT_ON_ACCESS) != 0;
+    }
+
+    // ---- contpte
 
     /** Whether the PTE is valid and has {@code PTE_CONT}. */
     public static boolean isCont(long pte) {
@@ -309,57 +369,11 @@ public final class PteCodec {
         return isMapped(pte) ? pte & ~CONT : pte;
     }
 
-    /** {@code pte_advance_pfn}; {@code frames} may be negative. */
-    public static long advance(long pte, int frames) {
-        return pte + ((long) frames << PFN_SHIFT);
-    }
-
-    /**
-     * The PTE for page number {@code index} of a huge page. {@code pmd} is the huge page's entry, encoded like the PTE
-     * of its first page. It may be present, a migration entry or empty.
-     */
-    public static long ofPmd(long pmd, int index) {
-        if (isMigration(pmd)) {
-            // A migration entry keeps its PFN in the offset field.
-            return pmd + ((long) index << OFFSET_SHIFT);
-        }
-        return pmd == NONE ? NONE : advance(pmd, index);
-    }
-
     /** The bits that all PTEs of a contpte block must have in common, plus the PFN: drops young, dirty and CONT. */
     public static long common(long pte) {
         // Setting RDONLY removes the hardware dirty state.
         long oldAndSoftwareClean = withoutCont(pte) & ~(DIRTY | ACCESS_FLAG);
         return oldAndSoftwareClean | RDONLY;
-    }
-
-    /** The PTE with the memory attribute of another ({@code PTE_ATTRINDX}). */
-    public static long withAttrOf(long pte, long other) {
-        return (pte & ~ATTR_MASK) | (other & ATTR_MASK);
-    }
-
-    /** The hardware update of a writable PTE on a write: sets the access flag and clears RDONLY. */
-    public static long hardwareDirty(long pte) {
-        return isWritable(pte) ? mkYoung(pte) & ~RDONLY : pte;
-    }
-
-    /** Clears the hardware dirty state and keeps the software dirty bit. */
-    public static long softwareOnly(long pte) {
-        return pte | RDONLY;
-    }
-
-    /** Whether hardware can write without a fault or a PTE update. */
-    public static boolean isWritableAndDirty(long pte) {
-        return isValid(pte) && (pte & RDONLY) == 0;
-    }
-
-    /** Normalises the dirty state so that equivalent PTEs are equal. Keeps {@code PTE_CONT}. */
-    public static long canonical(long pte) {
-        if (!isPresent(pte) || !isWritable(pte)) {
-            return pte;
-        }
-        // A dirty writable PTE becomes dirty both in software (DIRTY set) and in hardware (RDONLY clear).
-        return isDirty(pte) ? (pte | DIRTY) & ~RDONLY : pte | RDONLY;
     }
 
     // ---- comparisons for loops that handle a run of similar PTEs at once
@@ -375,16 +389,6 @@ public final class PteCodec {
     /** Like {@link #mappingBits}, plus the bits that {@link #exposesTags} tests. */
     public static long exposure(long pte) {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT | ATTR_MASK | USER);
-    }
-
-    /** A present PTE with its PFN masked out. */
-    public static long withoutPfn(long pte) {
-        return pte & ~PFN_FIELD;
-    }
-
-    /** {@code pte} with the PFN of {@code other}. Both must be present. */
-    public static long withPfnOf(long pte, long other) {
-        return withoutPfn(pte) | (other & PFN_FIELD);
     }
 
     /** Whether {@code pte} is a swap entry on the same swap device as {@code swap}. */

@@ -77,13 +77,13 @@ final class PteCounts {
     void changeKind(int at, int oldKind, int newKind, int count) {
         int block = firstCounterOfBlock(at);
         int group = firstCounterOfGroup(at);
-        blocks[block | oldKind] -= (short) count;
-        blocks[block | newKind] += (short) count;
-        groups[group | oldKind] -= count;
-        groups[group | newKind] += count;
+        blocks[block + oldKind] -= (short) count;
+        blocks[block + newKind] += (short) count;
+        groups[group + oldKind] -= count;
+        groups[group + newKind] += count;
     }
 
-    /** The index in {@link #blocks} of the four counters for a PTE. OR it with a kind to select a counter. */
+    /** The index in {@link #blocks} of the four counters for a PTE. Add a kind to select a counter. */
     private static int firstCounterOfBlock(int at) {
         return (at >> BLOCK_SHIFT) << KIND_BITS;
     }
@@ -123,10 +123,10 @@ final class PteCounts {
         while (at <= last) {
             int group = firstCounterOfGroup(at);
             int block = firstCounterOfBlock(at);
-            if (!hasAnyOf(groups[group | MAPPED], groups[group | SWAP], groups[group | MIGRATION], kinds)) {
+            if (!hasAnyOf(groups[group + MAPPED], groups[group + SWAP], groups[group + MIGRATION], kinds)) {
                 // Skip to the start of the next group.
                 at = ((at >> GROUP_SHIFT) + 1) << GROUP_SHIFT;
-            } else if (!hasAnyOf(blocks[block | MAPPED], blocks[block | SWAP], blocks[block | MIGRATION], kinds)) {
+            } else if (!hasAnyOf(blocks[block + MAPPED], blocks[block + SWAP], blocks[block + MIGRATION], kinds)) {
                 // Skip to the start of the next block.
                 at = ((at >> BLOCK_SHIFT) + 1) << BLOCK_SHIFT;
             } else {

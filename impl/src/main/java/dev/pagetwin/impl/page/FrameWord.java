@@ -5,9 +5,10 @@ package dev.pagetwin.impl.page;
  * fields that {@link FrameWords} defines, such as the folio's order, its swap cache slot, and two <em>counts</em> of 8
  * bits each, the refcount and the mapcount.
  *
- * <p>These methods serve the fast loops that run a system call over many pages. They handle several fields at once: one
- * comparison tests them, and one addition changes both counts. A test accepts only the common case. If it fails, the
- * caller handles the page with the slower methods of {@link Frames}. An update returns the new word.
+ * <p>These methods serve the fast loops that run a system call over many pages, so they handle several fields at once.
+ * For example, {@code (word & (ORDER | COUNTS)) == ONE_OF_EACH_COUNT} tests that the order is 0 and both counts are 1.
+ * A test accepts only the common case. If it fails, the caller handles the page with the slower methods of
+ * {@link Frames}. An update returns the new word.
  */
 public final class FrameWord {
     // The flags. Most stand for the Linux page flag of the same name.
@@ -16,6 +17,12 @@ public final class FrameWord {
     /** The folio is the source of a migration, and the destination has already replaced it. */
     static final int MOVED = 1 << 1;
 
+    /**
+     * The folio is the destination of a migration, and the source has not been copied to it yet. This flag shares its
+     * bit with {@link #MOVED}; the folio's lock tells whether it is a source or a destination.
+     */
+    static final int AWAITS_COPY = MOVED;
+
     static final int DIRTY = 1 << 2;
     static final int WRITEBACK = 1 << 3;
     static final int MTE_TAGGED = 1 << 4;
@@ -23,6 +30,8 @@ public final class FrameWord {
     static final int LAZY_FREE = 1 << 6;
     static final int ANON_EXCLUSIVE = 1 << 7;
     static final int KSM = 1 << 15;
+
+    /** {@code PG_mte_tagged}, which says that the page's memory tags are initialised, and {@code PG_mte_lock}. */
     static final int MTE_BITS = MTE_TAGGED | MTE_LOCK;
 
     /** A free frame with no stale flags or data. */
@@ -49,25 +58,33 @@ public final class FrameWord {
 
     private FrameWord() {}
 
-    // ---- fork
+    // ---- fork and mprotect
 
     /**
-     * Builds the mask for {@link #canShare}.
+     * The flags that a page must have before a fast loop may give it a new PTE.
      *
-     * @param exposesTags whether the child's PTE gives access to the page's memory tags
+     * @param tagged whether it needs {@code PG_mte_tagged}, because the PTE gives access to its memory tags
+     * @param exclusive whether it needs {@code PageAnonExclusive}, because the PTE is private and writable
      */
-    public static long shareMask(boolean exposesTags) {
-        return FrameWords.ORDER | COUNT_TOP_BITS | (exposesTags ? MTE_TAGGED : 0);
+    public static long requiredBits(boolean tagged, boolean exclusive) {
+        return (tagged ? MTE_TAGGED : 0) | (exclusive ? ANON_EXCLUSIVE : 0);
+    }
+
+    /** Whether mprotect can simply rewrite the page's PTE: the page has order 0, and the required flags. */
+    public static boolean hasRequiredBits(long word, long requiredFlags) {
+        return matches(word, /* mustBeSet= */ requiredFlags, /* mustBeClear= */ FrameWords.ORDER);
     }
 
     /**
-     * Whether fork can share the page by simply applying {@link #shared}. The page must have order 0, and both counts
-     * must be below 128. If the mask contains {@code MTE_TAGGED}, the page must also have that flag, which says that
-     * its tags are initialised.
+     * Whether fork can share the page by simply applying {@link #shared}: the page has order 0 and the required flags,
+     * and both counts are below 128.
      */
-    public static boolean canShare(long word, long shareMask) {
-        // Within the mask, MTE_TAGGED must be set and all other bits must be clear.
-        return (word & shareMask) == (shareMask & MTE_TAGGED);
+    public static boolean canShare(long word, long requiredFlags) {
+        return matches(word, /* mustBeSet= */ requiredFlags, /* mustBeClear= */ FrameWords.ORDER | COUNT_TOP_BITS);
+    }
+
+    private static boolean matches(long word, long mustBeSet, long mustBeClear) {
+        return (word & (mustBeSet | mustBeClear)) == mustBeSet;
     }
 
     /** Adds a reference and a mapping, and clears {@code PageAnonExclusive}. */
@@ -75,7 +92,7 @@ public final class FrameWord {
         return (word & ~(long) ANON_EXCLUSIVE) + ONE_OF_EACH_COUNT;
     }
 
-    // ---- zap
+    // ---- unmapping
 
     /** Whether the page is order-0, outside the swap cache, and referenced only by one PTE. */
     public static boolean isSole(long word) {
@@ -93,24 +110,6 @@ public final class FrameWord {
     /** Drops a reference and a mapping of a shared anonymous page. */
     public static long unshared(long word) {
         return word - ONE_OF_EACH_COUNT;
-    }
-
-    // ---- mprotect
-
-    /**
-     * Builds the mask for {@link #hasRequiredBits}.
-     *
-     * @param exposesTags whether the new PTE gives access to memory tags, so that the page needs {@code MTE_TAGGED}
-     * @param writable whether the new PTE is writable, so that the page needs {@code ANON_EXCLUSIVE}
-     */
-    public static long requiredBits(boolean exposesTags, boolean writable) {
-        return FrameWords.ORDER | (exposesTags ? MTE_TAGGED : 0) | (writable ? ANON_EXCLUSIVE : 0);
-    }
-
-    /** Whether the page has order 0, and has the flags that its new PTE needs according to {@link #requiredBits}. */
-    public static boolean hasRequiredBits(long word, long requiredBits) {
-        // Within the mask, the two flags must be set and the order field must be 0.
-        return (word & requiredBits) == (requiredBits & (MTE_TAGGED | ANON_EXCLUSIVE));
     }
 
     // ---- new pages

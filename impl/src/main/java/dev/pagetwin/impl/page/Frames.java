@@ -5,12 +5,10 @@ import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
-import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.TagState;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -23,8 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * swap cache slot and migration destination. The accessors for these fields accept any page of the folio. Mapcounts,
  * data and tags are per page.
  *
- * <p>Each {@code struct page} is one long, called a <em>word</em>. {@link FrameWords} reads and writes the fields of a
- * word, and {@link FrameWord} defines the flag bits.
+ * <p>Each {@code struct page} is packed into one long, called a <em>word</em>.
  *
  * <p>For example, an order-2 folio in the frames 4 to 7, in the swap cache at slot 8, with two pages mapped:
  *
@@ -35,44 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * mapcount   1    1    0    0
  * slot       8    -    -    -    slot(6) returns 8 + 2
  * </pre>
- *
- * <p>Some machines have <em>dynamic tag storage</em>: the tags of a page are stored in another frame, which the kernel
- * may also lend out for data. The kernel must <em>reserve</em> that frame before it writes tags. If the kernel uses a
- * frame for tags and data at once, this class corrupts the tags or the data, as hardware would.
- *
- * <p>The methods come in this order: allocation and references, shortcuts for loops over many pages, folio state,
- * dynamic tag storage, tags, and snapshots (saved copies of the state, to which the checker can return).
  */
 public final class Frames {
-    // Short names for the flag bits of a word.
-    private static final int ALLOCATED = FrameWord.ALLOCATED;
-
-    /** Marks the source of a migration once the destination has replaced it. */
-    private static final int MOVED = FrameWord.MOVED;
-
-    /**
-     * Marks the destination of a migration until the source is copied to it. This flag shares its bit with
-     * {@link #MOVED}: on a destination the bit means {@code AWAITS_COPY}, and on a source it means {@code MOVED}.
-     */
-    private static final int AWAITS_COPY = MOVED;
-
-    private static final int DIRTY = FrameWord.DIRTY;
-    private static final int WRITEBACK = FrameWord.WRITEBACK;
-    private static final int MTE_TAGGED = FrameWord.MTE_TAGGED;
-    private static final int MTE_LOCK = FrameWord.MTE_LOCK;
-    private static final int LAZY_FREE = FrameWord.LAZY_FREE;
-    private static final int ANON_EXCLUSIVE = FrameWord.ANON_EXCLUSIVE;
-
-    /** Both {@link #MTE_TAGGED} and {@link #MTE_LOCK}. */
-    private static final int MTE_BITS = FrameWord.MTE_BITS;
-
-    /** The value read after tags overwrite data, or data overwrites tags. */
-    private static final byte GARBAGE = 15;
-
     private static final FolioLock[] LOCKS = FolioLock.values();
-
-    /** The number of granules, and so of tags, in a page. */
-    private final int granules;
 
     /** The packed {@code struct page} of each frame, with accessors for its fields. */
     private final FrameWords structPages;
@@ -88,14 +50,13 @@ public final class Frames {
 
     private final TagMemory tags;
 
-    /** For each page, 1 if storage is reserved for its tags, otherwise 0. Has length 0 without dynamic tag storage. */
-    private final byte[] reserved;
+    /**
+     * Whether the tags of a page are stored in another frame, which the kernel may also lend out for data. A write of
+     * tags can then corrupt data, and the other way round.
+     */
+    private final boolean hasDynamicTagStorage;
 
-    /** With dynamic tag storage, which frames store the tags of which data pages. Otherwise empty. */
-    private final List<TagRegion> regions;
-
-    /** Whether all tag storage was set aside for tags at boot, so that no page needs a reservation. */
-    private boolean carvedOut;
+    private final TagStorageFrames tagStorage;
 
     /** The checker's observer, which is told of allocations and tag writes and checks their order. May be null. */
     private @Nullable HardwareListener listener;
@@ -107,14 +68,13 @@ public final class Frames {
      */
     public Frames(Geometry geometry) {
         int frameCount = geometry.frames();
-        granules = geometry.granules();
         structPages = new FrameWords(frameCount);
         words = structPages.words;
         pincount = new SparseIntArray(frameCount, /* defaultValue= */ 0);
         migrationTo = new SparseIntArray(frameCount, Ids.NO_PFN);
         tags = TagMemory.create(geometry, TagMemory.FLAT);
-        regions = geometry.regions();
-        reserved = new byte[regions.isEmpty() ? 0 : frameCount];
+        hasDynamicTagStorage = !geometry.regions().isEmpty();
+        tagStorage = new TagStorageFrames(geometry, structPages, tags);
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {
             throw new IllegalArgumentException(
                     geometry.slots() + " slots, expected " + (FrameWords.LAST_SLOT + 1) + " at most");
@@ -128,7 +88,7 @@ public final class Frames {
     // ---- allocation and references
 
     public boolean isFree(@PfnNo int pfn) {
-        return !hasFlag(pfn, ALLOCATED);
+        return !hasFlag(pfn, FrameWord.ALLOCATED);
     }
 
     /**
@@ -141,14 +101,11 @@ public final class Frames {
         }
         // Clear the data and both counts, and keep everything else.
         structPages.keepOnly(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
-        words[pfn] |= ALLOCATED | FrameWords.ONE_REFERENCE;
+        words[pfn] |= FrameWord.ALLOCATED | FrameWords.ONE_REFERENCE;
         setData(pfn, 0);
     }
 
-    /**
-     * {@code prep_compound_page}: forms a folio of this order, with one reference, from newly allocated
-     * frames.
-     */
+    /** {@code prep_compound_page}: forms a folio of this order, with one reference, from newly allocated frames. */
     public void prepCompound(@PfnNo int pfn, int order) {
         structPages.setOrder(pfn, order);
         for (int i = 1; i < (1 << order); i++) {
@@ -180,7 +137,7 @@ public final class Frames {
 
     /** Frees a frame without clearing its tag flags. */
     public void release(@PfnNo int pfn) {
-        structPages.keepOnly(pfn, MTE_BITS);
+        structPages.keepOnly(pfn, FrameWord.MTE_BITS);
         pincount.set(pfn, 0);
         migrationTo.set(pfn, Ids.NO_PFN);
     }
@@ -242,17 +199,17 @@ public final class Frames {
     /** {@code folio_remove_rmap}: decrements the mapcount, and clears {@code PageAnonExclusive} at zero. */
     public void removeRmap(@PfnNo int pfn) {
         if (addToMapcount(pfn, -1) == 0) {
-            setFlag(pfn, ANON_EXCLUSIVE, false);
+            setFlag(pfn, FrameWord.ANON_EXCLUSIVE, false);
         }
     }
 
     /** {@code PageAnonExclusive}. */
     public boolean anonExclusive(@PfnNo int pfn) {
-        return hasFlag(pfn, ANON_EXCLUSIVE);
+        return hasFlag(pfn, FrameWord.ANON_EXCLUSIVE);
     }
 
     public void setAnonExclusive(@PfnNo int pfn, boolean value) {
-        setFlag(pfn, ANON_EXCLUSIVE, value);
+        setFlag(pfn, FrameWord.ANON_EXCLUSIVE, value);
     }
 
     /** The number of pins ({@code pin_user_pages}) on the folio. */
@@ -266,94 +223,6 @@ public final class Frames {
      */
     public void addPin(@PfnNo int pfn, int delta) {
         pincount.set(head(pfn), pincount(pfn) + delta);
-    }
-
-    // ---- shortcuts for bulk operations: loops that run a system call over many order-0 pages at once
-
-    /** Whether a listener is set. If so, bulk operations must avoid the shortcuts that would not notify it. */
-    public boolean hasListener() {
-        return listener != null;
-    }
-
-    /** The packed {@code struct page} array, for bulk operations; see {@link FrameWord}. */
-    public long[] words() {
-        return words;
-    }
-
-    /** Whether there are no large folios. */
-    public boolean noneLarge() {
-        return structPages.noneLarge();
-    }
-
-    /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
-    public boolean wordsHoldAllState() {
-        // none() means that no element of the array differs from its default value.
-        return pincount.isAllDefault() && migrationTo.isAllDefault();
-    }
-
-    /** Zeroes the tags of {@code count} newly allocated frames, without telling the listener. */
-    public void zeroTags(@PfnNo int first, int count) {
-        for (int i = first; i < first + count; i++) {
-            tags.zero(Ids.pfn(i));
-        }
-    }
-
-    /**
-     * Shares a page with the child of a fork: adds a reference and a mapping, and clears {@code PageAnonExclusive}.
-     * Returns false and changes nothing in two cases, which the caller must handle: the folio is large, or the page is
-     * exclusive and pinned, so that fork must copy it.
-     */
-    public boolean duplicate(@PfnNo int pfn) {
-        long word = words[pfn];
-        boolean isLarge = (word & FrameWords.ORDER) != 0;
-        boolean isExclusive = (word & ANON_EXCLUSIVE) != 0;
-        if (isLarge || (isExclusive && pincount.get(pfn) > 0)) {
-            return false;
-        }
-        words[pfn] = word & ~(long) ANON_EXCLUSIVE;
-        if (FrameWords.countsFitInline(word)) {
-            // Neither count will overflow its bit field, so one addition increments both counts.
-            words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
-        } else {
-            addToRefcount(pfn, 1);
-            addToMapcount(pfn, 1);
-        }
-        return true;
-    }
-
-    /** Whether the page is order-0 and outside the swap cache. */
-    public boolean isSmallAndUncached(@PfnNo int pfn) {
-        return (words[pfn] & (FrameWords.ORDER | FrameWords.SLOT)) == 0;
-    }
-
-    /**
-     * Whether the page is a simple case for swap-out: it has order 0, is outside the swap cache, and is referenced only
-     * by one PTE. It must not be locked, pinned, lazyfree, under writeback or migrated away.
-     */
-    public boolean isPrivate(@PfnNo int pfn) {
-        return FrameWord.isPrivate(words[pfn]) && pincount.get(pfn) == 0;
-    }
-
-    /**
-     * Drops a mapping and a reference of an order-0 page. Returns whether that was the last reference.
-     *
-     * @param dirty whether the removed PTE was dirty, which makes the page dirty
-     */
-    public boolean drop(@PfnNo int pfn, boolean dirty) {
-        boolean wasLastMapping = addToMapcount(pfn, -1) == 0;
-        // A page that nobody maps is no longer exclusive to a process.
-        long word = wasLastMapping ? words[pfn] & ~(long) ANON_EXCLUSIVE : words[pfn];
-        words[pfn] = dirty ? word | DIRTY : word;
-        return addToRefcount(pfn, -1) == 0;
-    }
-
-    /**
-     * Sets all tags of the page, as user space would with one tag store for each granule. Unlike {@link #writeTags},
-     * this does not tell the listener that the kernel has initialised the page's tags.
-     */
-    public void setTags(@PfnNo int pfn, byte[] packed) {
-        tags.write(pfn, packed);
-        afterTagWrite(pfn);
     }
 
     // ---- folio state
@@ -371,62 +240,24 @@ public final class Frames {
         structPages.setLock(head(pfn), value.ordinal());
     }
 
-    /** The page's migration destination, or {@link Ids#NO_PFN}. */
-    public @PfnNo int migrationTo(@PfnNo int pfn) {
-        int destinationHead = migrationTo.get(head(pfn));
-        // The page keeps its position within the folio.
-        return destinationHead == Ids.NO_PFN ? Ids.NO_PFN : Ids.pfn(destinationHead + pfn - head(pfn));
-    }
-
-    /** Whether the migration destination has replaced the folio. */
-    public boolean moved(@PfnNo int pfn) {
-        // On the destination of a migration, the same bit means AWAITS_COPY.
-        return hasFlag(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
-    }
-
-    /** Whether the folio has a migration destination to which nothing was copied yet. */
-    public boolean awaitsCopy(@PfnNo int pfn) {
-        @PfnNo int to = migrationTo(head(pfn));
-        return to != Ids.NO_PFN && hasFlag(to, AWAITS_COPY);
-    }
-
-    /**
-     * Sets or clears {@code AWAITS_COPY} on {@code to}, the head page of a migration destination. Clear the flag before
-     * unlocking the destination: {@link #moved} recognises a destination by its lock, and would misread the bit.
-     */
-    public void setAwaitsCopy(@PfnNo int to, boolean value) {
-        setFlag(to, AWAITS_COPY, value);
-    }
-
-    /**
-     * Records the folio's migration destination.
-     *
-     * @param to the head page of the destination, or {@link Ids#NO_PFN}
-     * @param moved whether the destination has replaced the folio
-     */
-    public void setMigrationTo(@PfnNo int pfn, @PfnNo int to, boolean moved) {
-        migrationTo.set(head(pfn), to);
-        setFlag(head(pfn), MOVED, moved);
-    }
-
     /** {@code folio_test_dirty}. */
     public boolean dirty(@PfnNo int pfn) {
-        return hasFlag(head(pfn), DIRTY);
+        return hasFlag(head(pfn), FrameWord.DIRTY);
     }
 
     public void setDirty(@PfnNo int pfn, boolean value) {
-        setFlag(head(pfn), DIRTY, value);
+        setFlag(head(pfn), FrameWord.DIRTY, value);
     }
 
     /**
      * Whether the folio was freed with {@code MADV_FREE} (it lacks {@code PG_swapbacked}), so reclaim may discard it.
      */
     public boolean lazyFree(@PfnNo int pfn) {
-        return hasFlag(head(pfn), LAZY_FREE);
+        return hasFlag(head(pfn), FrameWord.LAZY_FREE);
     }
 
     public void setLazyFree(@PfnNo int pfn, boolean value) {
-        setFlag(head(pfn), LAZY_FREE, value);
+        setFlag(head(pfn), FrameWord.LAZY_FREE, value);
     }
 
     /** {@code PageKsm}. */
@@ -439,11 +270,11 @@ public final class Frames {
     }
 
     public boolean writeback(@PfnNo int pfn) {
-        return hasFlag(head(pfn), WRITEBACK);
+        return hasFlag(head(pfn), FrameWord.WRITEBACK);
     }
 
     public void setWriteback(@PfnNo int pfn, boolean value) {
-        setFlag(head(pfn), WRITEBACK, value);
+        setFlag(head(pfn), FrameWord.WRITEBACK, value);
     }
 
     /** The slot of a page in the swap cache ({@code page_private}), or {@link Ids#NO_SLOT}. */
@@ -470,85 +301,49 @@ public final class Frames {
 
     public void setData(@PfnNo int pfn, int value) {
         structPages.setData(pfn, value);
-        if (hasDynamicTagStorage()) {
-            afterDataWrite(pfn);
+        if (hasDynamicTagStorage) {
+            tagStorage.afterDataWrite(pfn, listener);
         }
     }
 
-    // ---- dynamic tag storage
+    // ---- migration
 
-    private boolean hasDynamicTagStorage() {
-        return !regions.isEmpty();
+    /** The page's migration destination, or {@link Ids#NO_PFN}. */
+    public @PfnNo int migrationTo(@PfnNo int pfn) {
+        int destinationHead = migrationTo.get(head(pfn));
+        // The page keeps its position within the folio.
+        return destinationHead == Ids.NO_PFN ? Ids.NO_PFN : Ids.pfn(destinationHead + pfn - head(pfn));
     }
 
-    /** {@code page_tag_storage_reserved}: whether storage is reserved for the page's tags. */
-    public boolean reserved(@PfnNo int pfn) {
-        return reserved[pfn] != 0;
+    /** Whether the migration destination has replaced the folio. */
+    public boolean moved(@PfnNo int pfn) {
+        // On the destination of a migration, the same bit means AWAITS_COPY.
+        return hasFlag(head(pfn), FrameWord.MOVED) && lock(pfn) != FolioLock.DESTINATION;
     }
 
-    public void setReserved(@PfnNo int pfn, boolean value) {
-        reserved[pfn] = (byte) (value ? 1 : 0);
-    }
-
-    /** Dedicates all tag storage to tags, so that no page needs a reservation. */
-    public void carveOut() {
-        carvedOut = true;
-    }
-
-    /**
-     * With dynamic tag storage, reports a data write to the listener. If the frame is tag storage, the write also
-     * corrupts the valid tags that are stored in it.
-     */
-    private void afterDataWrite(@PfnNo int frame) {
-        if (listener != null) {
-            listener.dataWritten(frame);
-        }
-        for (TagRegion region : regions) {
-            int offset = frame - region.tagStart();
-            boolean isTagStorageOfRegion = offset >= 0 && offset < region.tagPages();
-            if (isTagStorageOfRegion) {
-                // One frame of tag storage holds the tags of ratio() consecutive data pages. The loop stops early if
-                // the region's data pages end before that.
-                int firstDataPage = region.memStart() + offset * region.ratio();
-                for (int pfn = firstDataPage; pfn < firstDataPage + region.ratio() && region.holds(pfn); pfn++) {
-                    corruptTags(Ids.pfn(pfn));
-                }
-            }
-        }
-    }
-
-    private void corruptTags(@PfnNo int pfn) {
-        // Only the tags of a tagged page are valid, so only they can be corrupted.
-        if (!tagged(pfn)) {
-            return;
-        }
-        for (int granule = 0; granule < granules; granule++) {
-            tags.set(pfn, granule, GARBAGE);
-        }
+    /** Whether the folio has a migration destination to which nothing was copied yet. */
+    public boolean awaitsCopy(@PfnNo int pfn) {
+        @PfnNo int to = migrationTo(head(pfn));
+        return to != Ids.NO_PFN && hasFlag(to, FrameWord.AWAITS_COPY);
     }
 
     /**
-     * With dynamic tag storage, reports a tag write to the listener. If the frame that stores the page's tags is
-     * allocated for data, the write also corrupts that data.
+     * Sets or clears {@code AWAITS_COPY} on {@code to}, the head page of a migration destination. Clear the flag before
+     * unlocking the destination: {@link #moved} recognises a destination by its lock, and would misread the bit.
      */
-    private void afterTagWrite(@PfnNo int pfn) {
-        if (!hasDynamicTagStorage()) {
-            return;
-        }
-        for (TagRegion region : regions) {
-            // The frame that stores the page's tags, if the page belongs to this region.
-            int storageFrame = region.tagStart() + (pfn - region.memStart()) / region.ratio();
-            if (region.holds(pfn) && !isFree(Ids.pfn(storageFrame))) {
-                structPages.setData(storageFrame, GARBAGE);
-            }
-        }
-        // Writing tags without a reservation is a bug, unless all tag storage was set aside at boot.
-        HardwareListener observer = listener;
-        if (observer != null && reserved(pfn)) {
-            observer.tagsWrittenInStorage(pfn);
-        } else if (observer != null && !carvedOut) {
-            observer.tagsWrittenWithoutStorage(pfn);
-        }
+    public void setAwaitsCopy(@PfnNo int to, boolean value) {
+        setFlag(to, FrameWord.AWAITS_COPY, value);
+    }
+
+    /**
+     * Records the folio's migration destination.
+     *
+     * @param to the head page of the destination, or {@link Ids#NO_PFN}
+     * @param moved whether the destination has replaced the folio
+     */
+    public void setMigrationTo(@PfnNo int pfn, @PfnNo int to, boolean moved) {
+        migrationTo.set(head(pfn), to);
+        setFlag(head(pfn), FrameWord.MOVED, moved);
     }
 
     // ---- tags
@@ -561,6 +356,15 @@ public final class Frames {
     /** A userspace tag store. */
     public void setTag(@PfnNo int pfn, int granule, int tag) {
         tags.set(pfn, granule, tag);
+        afterTagWrite(pfn);
+    }
+
+    /**
+     * Sets all tags of the page, as user space would with one tag store for each granule. Unlike {@link #writeTags},
+     * this does not tell the listener that the kernel has initialised the page's tags.
+     */
+    public void setTags(@PfnNo int pfn, byte[] packed) {
+        tags.write(pfn, packed);
         afterTagWrite(pfn);
     }
 
@@ -594,16 +398,29 @@ public final class Frames {
         }
     }
 
+    private void afterTagWrite(@PfnNo int pfn) {
+        if (hasDynamicTagStorage) {
+            tagStorage.afterTagWrite(pfn, listener);
+        }
+    }
+
+    /** The tag memory behind the frames. */
+    public TagMemory tagMemory() {
+        return tags;
+    }
+
+    // ---- the flags that say whether the tags are valid
+
     public TagState tagState(@PfnNo int pfn) {
-        if (hasFlag(pfn, MTE_TAGGED)) {
+        if (hasFlag(pfn, FrameWord.MTE_TAGGED)) {
             return TagState.TAGGED;
         }
-        return hasFlag(pfn, MTE_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
+        return hasFlag(pfn, FrameWord.MTE_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
     }
 
     /** {@code PG_mte_tagged}: whether the tags of the page are valid. */
     public boolean tagged(@PfnNo int pfn) {
-        return hasFlag(pfn, MTE_TAGGED);
+        return hasFlag(pfn, FrameWord.MTE_TAGGED);
     }
 
     /**
@@ -611,7 +428,7 @@ public final class Frames {
      * {@code PG_mte_lock} to win the right to initialise the tags. The bit stays set, so that nobody does it again.
      */
     public void setTagged(@PfnNo int pfn) {
-        setFlag(pfn, MTE_BITS, true);
+        setFlag(pfn, FrameWord.MTE_BITS, true);
         if (listener != null) {
             listener.flagSet(pfn);
         }
@@ -621,20 +438,116 @@ public final class Frames {
      * Whether {@code PG_mte_lock} is set but {@code PG_mte_tagged} is not yet. Other tasks must then wait for the tags.
      */
     public boolean tagsLocked(@PfnNo int pfn) {
-        return (words[pfn] & MTE_BITS) == MTE_LOCK;
+        return (words[pfn] & FrameWord.MTE_BITS) == FrameWord.MTE_LOCK;
     }
 
     /** {@code try_page_mte_tagging}: sets {@code PG_mte_lock} and returns whether it was clear. */
     public boolean tryTagLock(@PfnNo int pfn) {
-        boolean acquired = !hasFlag(pfn, MTE_LOCK);
-        setFlag(pfn, MTE_LOCK, true);
+        boolean acquired = !hasFlag(pfn, FrameWord.MTE_LOCK);
+        setFlag(pfn, FrameWord.MTE_LOCK, true);
         return acquired;
     }
 
     /** Clears {@code PG_mte_tagged} and {@code PG_mte_lock}. The tags themselves stay. */
     public void clearTagFlags(@PfnNo int pfn) {
-        setFlag(pfn, MTE_BITS, false);
+        setFlag(pfn, FrameWord.MTE_BITS, false);
     }
+
+    // ---- dynamic tag storage
+
+    /** {@code page_tag_storage_reserved}: whether storage is reserved for the page's tags. */
+    public boolean reserved(@PfnNo int pfn) {
+        return tagStorage.isReserved(pfn);
+    }
+
+    public void setReserved(@PfnNo int pfn, boolean value) {
+        tagStorage.setReserved(pfn, value);
+    }
+
+    /** Dedicates all tag storage to tags, so that no page needs a reservation. */
+    public void carveOut() {
+        tagStorage.carveOut();
+    }
+
+    // ---- shortcuts for bulk operations: loops that run a system call over many order-0 pages at once
+
+    /** Whether a listener is set. If so, bulk operations must avoid the shortcuts that would not notify it. */
+    public boolean hasListener() {
+        return listener != null;
+    }
+
+    /** The packed {@code struct page} array, for bulk operations; see {@link FrameWord}. */
+    public long[] words() {
+        return words;
+    }
+
+    /** Whether there are no large folios. */
+    public boolean noneLarge() {
+        return structPages.noneLarge();
+    }
+
+    /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
+    public boolean wordsHoldAllState() {
+        return pincount.isAllDefault() && migrationTo.isAllDefault();
+    }
+
+    /** Zeroes the tags of {@code count} newly allocated frames, without telling the listener. */
+    public void zeroTags(@PfnNo int first, int count) {
+        for (int i = first; i < first + count; i++) {
+            tags.zero(Ids.pfn(i));
+        }
+    }
+
+    /**
+     * Shares a page with the child of a fork: adds a reference and a mapping, and clears {@code PageAnonExclusive}.
+     * Returns false and changes nothing in two cases, which the caller must handle: the folio is large, or the page is
+     * exclusive and pinned, so that fork must copy it.
+     */
+    public boolean duplicate(@PfnNo int pfn) {
+        long word = words[pfn];
+        boolean isLarge = (word & FrameWords.ORDER) != 0;
+        boolean isExclusive = (word & FrameWord.ANON_EXCLUSIVE) != 0;
+        if (isLarge || (isExclusive && pincount.get(pfn) > 0)) {
+            return false;
+        }
+        words[pfn] = word & ~(long) FrameWord.ANON_EXCLUSIVE;
+        if (FrameWords.countsFitInline(word)) {
+            // Neither count will overflow its bit field, so one addition increments both counts.
+            words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
+        } else {
+            addToRefcount(pfn, 1);
+            addToMapcount(pfn, 1);
+        }
+        return true;
+    }
+
+    /** Whether the page is order-0 and outside the swap cache. */
+    public boolean isSmallAndUncached(@PfnNo int pfn) {
+        return (words[pfn] & (FrameWords.ORDER | FrameWords.SLOT)) == 0;
+    }
+
+    /**
+     * Whether the page is a simple case for swap-out: it has order 0, is outside the swap cache, and is referenced only
+     * by one PTE. It must not be locked, pinned, lazyfree, under writeback or migrated away.
+     */
+    public boolean isPrivate(@PfnNo int pfn) {
+        return FrameWord.isPrivate(words[pfn]) && pincount.get(pfn) == 0;
+    }
+
+    /**
+     * Drops a mapping and a reference of an order-0 page. Returns whether that was the last reference.
+     *
+     * @param dirty whether the removed PTE was dirty, which makes the page dirty
+     */
+    public boolean drop(@PfnNo int pfn, boolean dirty) {
+        boolean wasLastMapping = addToMapcount(pfn, -1) == 0;
+        // A page that nobody maps is no longer exclusive to a process.
+        long word = wasLastMapping ? words[pfn] & ~(long) FrameWord.ANON_EXCLUSIVE : words[pfn];
+        words[pfn] = dirty ? word | FrameWord.DIRTY : word;
+        return addToRefcount(pfn, -1) == 0;
+    }
+
+    // ---- single fields of a word
 
     /** Changes the refcount of exactly this frame, which should be a head page. Returns the new refcount. */
     private int addToRefcount(int pfn, int delta) {
@@ -655,14 +568,14 @@ public final class Frames {
         structPages.set(pfn, flag, value);
     }
 
-    // ---- snapshots
+    // ---- snapshots: saved copies of the state, to which the checker can return
 
     public void save(Snapshot.Writer out) {
         structPages.save(out);
         pincount.save(out);
         migrationTo.save(out);
         tags.save(out);
-        out.put(reserved);
+        tagStorage.save(out);
         if (listener != null) {
             // The listener tracks dirty cache lines, which are part of the machine's state.
             listener.save(out);
@@ -674,16 +587,9 @@ public final class Frames {
         pincount.load(in);
         migrationTo.load(in);
         tags.load(in);
-        in.get(reserved);
+        tagStorage.load(in);
         if (listener != null) {
             listener.load(in);
         }
-    }
-
-    // ---- inspection
-
-    /** The tag memory behind the frames. */
-    public TagMemory tagMemory() {
-        return tags;
     }
 }

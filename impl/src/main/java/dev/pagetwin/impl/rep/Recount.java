@@ -227,11 +227,11 @@ final class Recount {
 
     /**
      * Checks and counts the pin that was taken through this address, if there is one. A pin has two flags:
-     * {@code pinWrite} (it is for writing) and {@code pinPlaced} (its page is still mapped here). At an address without
+     * {@code isForWrite} (it is for writing) and {@code isStillMapped} (its page is here). At an address without
      * a pin, both must be clear.
      */
     private void checkAndCountPin(int mm, int va) {
-        @PfnNo int pfn = k.mms.pin(mm, Ids.vpn(va));
+        @PfnNo int pfn = k.mms.pins().page(mm, Ids.vpn(va));
         boolean hasPin = pfn != Ids.NO_PFN;
         if (hasPin) {
             boolean frameExists = pfn >= 0 && pfn < k.geometry.frames();
@@ -240,7 +240,7 @@ final class Recount {
             }
             pins[k.frames.head(pfn)]++;
             references[k.frames.head(pfn)]++;
-        } else if (k.mms.pinWrite(mm, Ids.vpn(va)) || k.mms.pinPlaced(mm, Ids.vpn(va))) {
+        } else if (k.mms.pins().isForWrite(mm, Ids.vpn(va)) || k.mms.pins().isStillMapped(mm, Ids.vpn(va))) {
             throw new RepError("mm " + mm + ", va " + va + ": pin flags without a pin");
         }
     }

@@ -295,8 +295,10 @@ class BulkTest {
                 Pmd::new);
         design.attach(core.tagAccess);
         Set<Guarantee> guarantees = Guarantee.of(design);
-        MapRuns mapRuns = new MapRuns(core, guarantees);
-        ChangeRuns changeRuns = new ChangeRuns(core, guarantees);
+        PopulateRuns populateRuns = new PopulateRuns(core, guarantees);
+        ForkRuns forkRuns = new ForkRuns(core, guarantees);
+        ProtectRuns protectRuns = new ProtectRuns(core, guarantees);
+        MoveRuns moveRuns = new MoveRuns(core, guarantees);
         ZapRuns zapRuns = new ZapRuns(core, guarantees);
         core.mms.create(0);
         core.mms.create(1);
@@ -305,11 +307,11 @@ class BulkTest {
         }
         int block = PageTables.BLOCK;
         int firstOfChild = block - PAGES % block;
-        assertThat(mapRuns.populate(0, Ids.vpn(0), PAGES, Ids.pfn(0), 1)).isEqualTo(block);
-        assertThat(mapRuns.fork(0, 1, Ids.vpn(0), PAGES)).isEqualTo(firstOfChild);
-        assertThat(mapRuns.fork(0, 1, Ids.vpn(firstOfChild), PAGES)).isEqualTo(block - firstOfChild);
-        assertThat(changeRuns.protect(new Mprotect(core), 0, Ids.vpn(0), PAGES)).isEqualTo(block);
-        assertThat(changeRuns.move(0, Ids.vpn(0), Ids.vpn(2 * block), PAGES)).isEqualTo(block);
+        assertThat(populateRuns.populate(0, Ids.vpn(0), PAGES, Ids.pfn(0), 1)).isEqualTo(block);
+        assertThat(forkRuns.fork(0, 1, Ids.vpn(0), PAGES)).isEqualTo(firstOfChild);
+        assertThat(forkRuns.fork(0, 1, Ids.vpn(firstOfChild), PAGES)).isEqualTo(block - firstOfChild);
+        assertThat(protectRuns.protect(new Mprotect(core), 0, Ids.vpn(0), PAGES)).isEqualTo(block);
+        assertThat(moveRuns.move(0, Ids.vpn(0), Ids.vpn(2 * block), PAGES)).isEqualTo(block);
         assertThat(zapRuns.zap(0, Ids.vpn(2 * block), PAGES)).isEqualTo(block);
         assertThat(core.frames.isFree(Ids.pfn(0))).as("the page frame is free").isFalse();
         assertThat(zapRuns.zap(1, Ids.vpn(0), PAGES)).isEqualTo(firstOfChild);

@@ -41,7 +41,7 @@ class FrameWordTest {
             long word = word();
             boolean exposes = random.nextBoolean();
             frames.words()[PFN] = word;
-            if (FrameWord.canShare(word, FrameWord.shareMask(exposes))) {
+            if (FrameWord.canShare(word, FrameWord.requiredBits(exposes, /* exclusive= */ false))) {
                 assertThat(frames.large(PFN)).as("the folio is large").isFalse();
                 assertThat(!exposes || frames.tagged(PFN)).isTrue();
                 assertThat(frames.duplicate(PFN)).isTrue();

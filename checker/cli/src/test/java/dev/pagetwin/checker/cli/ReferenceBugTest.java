@@ -222,7 +222,7 @@ class ReferenceBugTest {
             value = {
                 "''|Kernel|core.mms.create\\(0\\);|new ArrayList<String>(-1);|Illegal Capacity",
                 "''|Kernel|core.frames.setListener.*|listener.toString().charAt(-1);|while it boots",
-                "path/vma/|Zap|k.mms.displacePin.*|while (mm >= 0) { k.mms.setPte(mm, va, pte); clear(mm, va, reason); }|does not return from zap",
+                "path/vma/|Zap|k.mms.pins\\(\\).markUnmapped.*|while (mm >= 0) { k.mms.setPte(mm, va, pte); clear(mm, va, reason); }|does not return from zap",
                 "path/vma/|Zap|return ResultCode.OK;|return -77;|which is no ResultCode"
             })
     @Tag("nightly")

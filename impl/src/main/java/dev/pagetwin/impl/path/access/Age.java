@@ -133,7 +133,7 @@ public class Age extends KernelPath {
     /** Ages the PTEs, while another CPU stores to {@code va} just before the first write to its PTE. */
     private long clearYoungDuringStore(int mm, @VpnNo int va, int pages) {
         OtherCpu writer =
-                new OtherCpu(k.mms.tables(), RacingAccess.STORE, mm, va, /* beforeWrite= */ true, /* number= */ 1);
+                OtherCpu.of(k.mms.tables(), RacingAccess.STORE, mm, va, /* beforeWrite= */ true, /* number= */ 1);
         long result = writer.raceWith(() -> clearYoung(mm, va, pages));
         if (writer.overlapped()) {
             return result;

@@ -18,11 +18,11 @@ public class Dma extends KernelPath {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
-        @PfnNo int pfn = k.mms.pin(mm, va);
+        @PfnNo int pfn = k.mms.pins().page(mm, va);
         if (pfn == Ids.NO_PFN) {
             return ResultCode.rejected(Rejection.NOT_PINNED);
         }
-        if (!k.mms.pinWrite(mm, va)) {
+        if (!k.mms.pins().isForWrite(mm, va)) {
             return ResultCode.rejected(Rejection.NOT_PERMITTED);
         }
         k.frames.setData(pfn, data);

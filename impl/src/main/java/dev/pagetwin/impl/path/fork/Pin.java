@@ -56,12 +56,12 @@ public class Pin extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         k.frames.addPin(pfn, /* delta= */ 1);
-        k.mms.setPin(mm, va, pfn, write);
+        k.mms.pins().add(mm, va, pfn, write);
         boolean isShmemPage = k.cache.holds(pfn);
         if (isShmemPage) {
             // A pinned anonymous page must stay mapped at its address, but reclaim may unmap a pinned shmem page.
-            // displacePin records that this page need not stay mapped here.
-            k.mms.displacePin(mm, va);
+            // So record that this page need not stay mapped here.
+            k.mms.pins().markUnmapped(mm, va);
         }
         return ResultCode.OK;
     }
@@ -88,7 +88,7 @@ public class Pin extends KernelPath {
             return Rejection.NOT_EXCLUSIVE;
         }
         // The model allows only one pin for each address.
-        boolean isPinnedAlready = k.mms.pin(mm, va) != Ids.NO_PFN;
+        boolean isPinnedAlready = k.mms.pins().page(mm, va) != Ids.NO_PFN;
         return isPinnedAlready ? Rejection.PINNED : null;
     }
 

@@ -17,7 +17,7 @@ public class Unpin extends KernelPath {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
-        if (k.mms.pin(mm, va) == Ids.NO_PFN) {
+        if (k.mms.pins().page(mm, va) == Ids.NO_PFN) {
             return ResultCode.rejected(Rejection.NOT_PINNED);
         }
         k.release.unpin(mm, va);

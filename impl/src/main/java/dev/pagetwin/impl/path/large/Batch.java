@@ -156,7 +156,7 @@ public class Batch extends KernelPath {
         for (int i = 0; i < length; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), PteCodec.advance(first, i));
             // If a page was pinned through this address, record that the address no longer maps it.
-            k.mms.displacePin(mm, Ids.vpn(va + i));
+            k.mms.pins().markUnmapped(mm, Ids.vpn(va + i));
         }
         // The result is the first PTE, with the young and dirty bits of the whole batch.
         long pte = k.mms.tables().getAndClearAll(mm, va, length);
@@ -195,7 +195,7 @@ public class Batch extends KernelPath {
         long pte = k.mms.tables().getAndClearAll(mm, from, length);
         k.mms.tables().setAll(mm, to, pte, length);
         for (int i = 0; i < length; i++) {
-            k.mms.displacePin(mm, Ids.vpn(from + i));
+            k.mms.pins().markUnmapped(mm, Ids.vpn(from + i));
             k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.advance(pte, i));
         }
         mremap.proceed(mm, from + length);

@@ -103,7 +103,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         for (int i = 0; i < pages; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), k.mms.pte(mm, Ids.vpn(va + i)));
             // If a page was pinned through this address, record that the address no longer maps it.
-            k.mms.displacePin(mm, Ids.vpn(va + i));
+            k.mms.pins().markUnmapped(mm, Ids.vpn(va + i));
         }
         k.mms.clearPmd(mm, va);
         if (PteCodec.isPresent(pte)) {
@@ -139,7 +139,7 @@ public abstract class PmdOperations extends KernelPath implements PmdMappings {
         k.mms.setPmd(mm, to, pmd);
         for (int i = 0; i < pages; i++) {
             // If a page was pinned through the old address, record that this address no longer maps it.
-            k.mms.displacePin(mm, Ids.vpn(from + i));
+            k.mms.pins().markUnmapped(mm, Ids.vpn(from + i));
             k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.ofPmd(pmd, i));
         }
     }

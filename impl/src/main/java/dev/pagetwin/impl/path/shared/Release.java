@@ -18,8 +18,8 @@ import dev.pagetwin.spec.id.VpnNo;
  * is above 0, or while the slot has the flag {@code SWAP_HAS_CACHE}.
  *
  * <p>For example, the last process that maps a page in the swap cache exits. {@link #unmap} removes the mapping. No
- * swap entry refers to the slot, so {@link #freeSwapIfUnmapped} takes the page out of the swap cache, which releases the
- * slot and drops the cache's reference. {@link #put} then drops the PTE's reference, and frees the page.
+ * swap entry refers to the slot, so {@link #freeSwapIfUnmapped} takes the page out of the swap cache, which releases
+ * the slot and drops the cache's reference. {@link #put} then drops the PTE's reference, and frees the page.
  */
 public class Release extends KernelPath {
     public Release(Core k) {
@@ -58,8 +58,8 @@ public class Release extends KernelPath {
     /** {@code unpin_user_page}: drops the pin that was taken through this address, and the pin's reference. */
     public void unpin(int mm, @VpnNo int va) {
         // k.mms.pin only looks up the page that is pinned here.
-        @PfnNo int pfn = k.mms.pin(mm, va);
-        k.mms.removePin(mm, va);
+        @PfnNo int pfn = k.mms.pins().page(mm, va);
+        k.mms.pins().remove(mm, va);
         k.frames.addPin(pfn, -1);
         put(pfn);
     }

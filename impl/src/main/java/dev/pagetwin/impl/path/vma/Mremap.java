@@ -283,7 +283,7 @@ public class Mremap extends KernelPath {
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
         k.mms.setPte(mm, to, pte);
         // If a page was pinned through the old address, record that this address no longer maps it.
-        k.mms.displacePin(mm, from);
+        k.mms.pins().markUnmapped(mm, from);
         k.arch.movePte(mm, from, to, pte);
     }
 

@@ -81,8 +81,8 @@ public class Zap extends KernelPath implements Zapper {
     /** Releases the process's pins, as closing its files on exit does. */
     protected void unpinAll(int mm) {
         // The scan stops early once no pin is left.
-        for (int va = 0; va <= k.mms.lastVa() && !k.mms.noPins(); va++) {
-            if (k.mms.pin(mm, Ids.vpn(va)) != Ids.NO_PFN) {
+        for (int va = 0; va <= k.mms.lastVa() && !k.mms.pins().isEmpty(); va++) {
+            if (k.mms.pins().page(mm, Ids.vpn(va)) != Ids.NO_PFN) {
                 k.release.unpin(mm, Ids.vpn(va));
             }
         }
@@ -94,7 +94,7 @@ public class Zap extends KernelPath implements Zapper {
         k.arch.zapPte(mm, va, k.mms.pte(mm, va));
         long pte = clear(mm, va, reason);
         // If a page was pinned through this address, record that the address no longer maps it.
-        k.mms.displacePin(mm, va);
+        k.mms.pins().markUnmapped(mm, va);
         if (PteCodec.isPresent(pte)) {
             zapPresent(pte, PteCodec.pfn(pte));
         } else if (PteCodec.isSwap(pte)) {

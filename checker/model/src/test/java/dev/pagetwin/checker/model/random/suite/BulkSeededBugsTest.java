@@ -35,10 +35,10 @@ class BulkSeededBugsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            bulk/MapRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
-            bulk/MapRuns | widenPfnBounds(mm, page, i) | widenPfnBounds(mm, page, i - 1)
-            bulk/ChangeRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
-            bulk/ChangeRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
+            bulk/ForkRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
+            bulk/PopulateRuns | widenPfnBounds(mm, page, i) | widenPfnBounds(mm, page, i - 1)
+            bulk/ProtectRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
+            bulk/MoveRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
             bulk/ZapRuns | limitToBlock(at, max) | max
             bulk/SwapOutRuns | Math.min(max, slotsLeft) | Math.min(max, k.geometry.slots() - slot)
             bulk/SwapInRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
@@ -64,7 +64,7 @@ class BulkSeededBugsTest {
         String text;
         try (SeededBulkLoader loader = SeededBulkLoader.compile(
                 directory,
-                "bulk/ChangeRuns",
+                "bulk/ProtectRuns",
                 "k.mms.vmaRunLength(mm, va, limitToBlock(at, max))",
                 "limitToBlock(at, max)")) {
             text = (String) loader.loadClass(WithBug.class.getName())

@@ -1,0 +1,149 @@
+package dev.pagetwin.impl.bulk;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.page.FrameWord;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.Set;
+
+/**
+ * Speeds up fork for {@link Bulk}, which runs whole system calls, by copying a <em>run</em> of consecutive PTEs at
+ * once. A run consists either of swap entries, or of present PTEs of order-0 pages.
+ *
+ * <p>The arch code may guarantee that its hooks would do nothing. Most present PTEs are then copied by a <em>fast
+ * loop</em>, which calls no hook. Where it stops, {@link #forkOne} copies one PTE, and then the fast loop goes on.
+ *
+ * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces;
+ * {@code from} is the index of the parent's PTE, and {@code to} that of the child's. {@code frameWords} has each
+ * frame's {@code struct page} as one long.
+ */
+final class ForkRuns extends PteRuns {
+    /** Whether the hook for copying a PTE does nothing. */
+    private final boolean copyHookIsNoOp;
+
+    ForkRuns(Core k, Set<Guarantee> guarantees) {
+        super(k, guarantees);
+        copyHookIsNoOp = guarantees.contains(Guarantee.COPY_IDLE);
+    }
+
+    /**
+     * Copies up to {@code max} PTEs of private VMAs, from the virtual page {@code va} on, to the child's empty PTEs.
+     * Returns the number copied. If that is 0, the caller must copy the first PTE in the ordinary, slow way.
+     */
+    int fork(int mm, int child, @VpnNo int va, int max) {
+        int from = tables.index(mm, va);
+        int to = tables.index(child, va);
+        // The page tables keep counters for each block of 512 PTEs. Staying in one block lets us update them just once.
+        int count = k.mms.countCopiedByFork(mm, va, limitToBlock(to, limitToBlock(from, max)));
+        long firstPte = ptes[from];
+        if (PteCodec.isSwap(firstPte)) {
+            return forkSwapped(mm, child, va, count);
+        }
+        // The fast loop reads only frameWords, which shows neither pins nor migration destinations.
+        boolean canUseFastLoop = copyHookIsNoOp && setPteAtMostInitsTags() && frames.wordsHoldAllState();
+        int i = 0;
+        while (i < count) {
+            if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
+                int sharedPages = shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect);
+                countBatched(FastLoop.FORK, sharedPages);
+                i += sharedPages;
+            }
+            boolean copiedAnother = i < count && forkOne(mm, child, Ids.vpn(va + i), from + i, to + i);
+            if (!copiedAnother) {
+                break;
+            }
+            i++;
+        }
+        // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
+        tables.inheritPfnBounds(child, mm);
+        tables.changedAll(to, PteCodec.NONE, firstPte, i);
+        return i;
+    }
+
+    /**
+     * The fast loop of fork: write-protects the parent's PTEs at {@code from}, and copies them to the child's at
+     * {@code to}. Stops at a PTE that is unlike the first PTE, at a page of a large folio, and at a page whose tags
+     * need initialising. Returns the number of PTEs.
+     *
+     * @param hookInitsTags whether the {@code set_pte_at} hook, which this loop skips, would initialise a page's tags
+     */
+    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean hookInitsTags) {
+        // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special, contiguous, user and tagged.
+        long commonBits = PteCodec.exposure(ptes[from]);
+        boolean needsTaggedPage = hookInitsTags && PteCodec.exposesTags(commonBits);
+        long requiredFlags = FrameWord.requiredBits(needsTaggedPage, /* exclusive= */ false);
+        for (int i = 0; i < count; i++) {
+            long pte = ptes[from + i];
+            if (PteCodec.exposure(pte) != commonBits || ptes[to + i] != PteCodec.NONE) {
+                return i;
+            }
+            int pfn = PteCodec.pfn(pte);
+            long structPage = frameWords[pfn];
+            if (!FrameWord.canShare(structPage, requiredFlags)) {
+                return i;
+            }
+            // The page gets one more reference and one more mapping, and is no longer exclusive.
+            frameWords[pfn] = FrameWord.shared(structPage);
+            long shared = PteCodec.wrprotect(pte);
+            ptes[from + i] = shared;
+            ptes[to + i] = PteCodec.mkYoung(shared);
+        }
+        return count;
+    }
+
+    /** Shares one page with the child. Returns false, changing nothing, if the PTE must go the slow way. */
+    private boolean forkOne(int mm, int child, @VpnNo int va, int from, int to) {
+        long pte = PteCodec.canonical(ptes[from]);
+        if (!isSimplePresent(pte) || ptes[to] != PteCodec.NONE) {
+            return false;
+        }
+        long shared = PteCodec.wrprotect(pte);
+        long copy = PteCodec.mkYoung(shared);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        if (needsSetPteHook(copy, pfn)) {
+            return false;
+        }
+        // This adds a reference and a mapping. It refuses a large folio, and a pinned page that fork must copy.
+        boolean pageIsShared = frames.duplicate(pfn);
+        if (!pageIsShared) {
+            return false;
+        }
+        ptes[from] = shared;
+        ptes[to] = copy;
+        if (!copyHookIsNoOp) {
+            k.arch.copyPte(mm, child, va, copy);
+        }
+        return true;
+    }
+
+    /** Copies a run of swap entries to the child, and raises their swap counts. Returns their number. */
+    private int forkSwapped(int mm, int child, @VpnNo int va, int count) {
+        int from = tables.index(mm, va);
+        int to = tables.index(child, va);
+        long firstPte = ptes[from];
+        int i = 0;
+        for (; i < count; i++) {
+            long pte = ptes[from + i];
+            if (!PteCodec.isSwap(pte) || ptes[to + i] != PteCodec.NONE) {
+                break;
+            }
+            // This fails if the swap count is at its maximum.
+            boolean countRaised = swap.duplicate(swap.slot(pte));
+            if (!countRaised) {
+                break;
+            }
+            // The entry loses its exclusive bit.
+            long shared = PteCodec.swapShared(pte);
+            ptes[from + i] = shared;
+            ptes[to + i] = shared;
+            if (!copyHookIsNoOp) {
+                k.arch.copyPte(mm, child, Ids.vpn(va + i), shared);
+            }
+        }
+        tables.changedAll(to, PteCodec.NONE, firstPte, i);
+        return i;
+    }
+}

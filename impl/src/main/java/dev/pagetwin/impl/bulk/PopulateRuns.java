@@ -1,0 +1,121 @@
+package dev.pagetwin.impl.bulk;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.page.FrameWord;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.Set;
+
+/**
+ * Speeds up anonymous write faults for {@link Bulk}, which runs whole system calls, by faulting in many consecutive
+ * pages at once.
+ *
+ * <p>The arch code may guarantee that its hooks only initialise tags. Most pages are then mapped by a <em>fast
+ * loop</em>, which calls no hook. Where it stops, {@link #populateOne} maps one page, and then the fast loop goes on.
+ *
+ * <p>For speed, the code works directly on two inherited arrays. {@code ptes} has the PTEs of all address spaces, and
+ * {@code at} is an index into it. {@code frameWords} has each frame's {@code struct page} as one long.
+ */
+final class PopulateRuns extends PteRuns {
+    /** Whether the hook for a new page only zeroes its tags, and only if asked to. */
+    private final boolean newPageHookOnlyInitsTags;
+
+    PopulateRuns(Core k, Set<Guarantee> guarantees) {
+        super(k, guarantees);
+        newPageHookOnlyInitsTags = guarantees.contains(Guarantee.PREPARE_INITS_TAGS);
+    }
+
+    /**
+     * Simulates the first write to up to {@code max} pages of a writable VMA, from the virtual page {@code va} on.
+     * Their PTEs must be empty. Returns the number of pages. If that is 0, the caller must take an ordinary, slow
+     * fault.
+     *
+     * @param page the frame for the first page; the following pages get the following frames
+     * @param value the data that is written to each page
+     */
+    int populate(int mm, @VpnNo int va, int max, @PfnNo int page, int value) {
+        int at = tables.index(mm, va);
+        // The page tables keep counters for each block of 512 PTEs. Staying in one block lets us update them just once.
+        int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
+        byte vma = k.mms.vma(mm, va);
+        boolean mte = VmaFlags.mte(vma);
+        // The new PTE of every page, except for its PFN.
+        long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
+        boolean canUseFastLoop = newPageHookOnlyInitsTags && setPteAtMostInitsTags();
+        // The fast loop skips the hooks, so it must zero the tags and set PG_mte_tagged in their place.
+        boolean mustInitTags = mte && setPteInitsTags;
+        int i = 0;
+        while (i < count) {
+            if (canUseFastLoop) {
+                i += runFastLoop(at + i, count - i, template, Ids.pfn(page + i), value, mustInitTags);
+            }
+            if (i == count) {
+                break;
+            }
+            long pte = PteCodec.withPfn(template, Ids.pfn(page + i));
+            boolean populatedAnother = populateOne(mm, Ids.vpn(va + i), pte, value);
+            if (!populatedAnother) {
+                break;
+            }
+            i++;
+        }
+        // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
+        tables.widenPfnBounds(mm, page, i);
+        tables.changedAll(at, PteCodec.NONE, template, i);
+        return i;
+    }
+
+    /** Runs the fast loop, and initialises the tags of its pages if asked to. Returns the number of pages. */
+    private int runFastLoop(int at, int count, long template, @PfnNo int page, int value, boolean mustInitTags) {
+        long untaggedPage = FrameWord.mapped(/* exclusive= */ true, /* dirty= */ false, value);
+        long structPage = mustInitTags ? FrameWord.tagged(untaggedPage) : untaggedPage;
+        int populated = mapPages(ptes, at, count, template, frameWords, page, structPage);
+        if (mustInitTags) {
+            frames.zeroTags(page, populated);
+        }
+        countBatched(FastLoop.POPULATE, populated);
+        return populated;
+    }
+
+    /**
+     * The fast loop: maps consecutive unused frames from {@code page} at empty PTEs. Returns their number.
+     *
+     * @param template the new PTE, with PFN 0
+     * @param structPage the {@code struct page} that each frame gets
+     */
+    private static int mapPages(
+            long[] ptes, int at, int count, long template, long[] frameWords, int page, long structPage) {
+        for (int i = 0; i < count; i++) {
+            if (ptes[at + i] != PteCodec.NONE || frameWords[page + i] != FrameWord.UNUSED) {
+                return i;
+            }
+            // The template has PFN 0, so advancing it sets the PFN.
+            ptes[at + i] = PteCodec.advance(template, page + i);
+            frameWords[page + i] = structPage;
+        }
+        return count;
+    }
+
+    /** Allocates, maps and writes one page, with all hooks. Returns false if its PTE or frame is in use. */
+    private boolean populateOne(int mm, @VpnNo int va, long pte, int value) {
+        int at = tables.index(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        if (ptes[at] != PteCodec.NONE || !frames.isFree(pfn)) {
+            return false;
+        }
+        frames.allocate(pfn);
+        k.arch.prepNewPage(pfn, /* zero= */ true, PteCodec.isTagged(pte));
+        frames.setAnonExclusive(pfn, true);
+        frames.addRmap(pfn);
+        if (needsSetPteHook(pte, pfn)) {
+            k.arch.setPte(mm, va, pte);
+        }
+        ptes[at] = pte;
+        frames.setData(pfn, value);
+        return true;
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.impl.bulk;
+
+import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.Set;
+
+/**
+ * Swaps out one page in one go. The result is that of the simulated kernel's ordinary reclaim code, which takes several
+ * steps. {@link SwapOutRuns} is faster still, but this class also accepts arch code that needs all its hooks called.
+ *
+ * <p>Only the common case is handled: an order-0, unlocked page whose only reference is one PTE.
+ *
+ * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. {@code k.arch} has the arch
+ * hooks. A hook may allocate memory only between {@code beginAllocations} and {@code endAllocations}, and
+ * {@code FailNth.NEVER} means that we inject no allocation failure.
+ */
+final class SinglePageSwapOut extends PteRuns {
+    /** Used only to free pages. */
+    private final ZapRuns zap;
+
+    /** Whether the hooks for unmapping a page and dropping it from the swap cache do nothing. */
+    private final boolean unmapHooksAreNoOps;
+
+    SinglePageSwapOut(Core k, Set<Guarantee> guarantees, ZapRuns zap) {
+        super(k, guarantees);
+        this.zap = zap;
+        unmapHooksAreNoOps = guarantees.contains(Guarantee.UNMAP_IDLE);
+    }
+
+    /** Whether reclaim may unmap pages of the address space: no call in progress holds a page table lock. */
+    boolean permitsReclaim(int mm) {
+        // The lock is held by a THP collapse, and by an mprotect that has found a page untagged or is clearing its
+        // tags.
+        return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm) && !k.calls.sawUntagged(mm);
+    }
+
+    /**
+     * Swaps out one page, doing all the work from {@code add_to_swap} to {@code __remove_mapping}. Returns false,
+     * changing nothing, if the page or the slot is not eligible.
+     */
+    boolean swapOut(int mm, @VpnNo int va, @SlotNo int slot) {
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        boolean eligible = isSimplePresent(pte)
+                && frames.isPrivate(pfn)
+                && !VmaFlags.locked(k.mms.vma(mm, va))
+                && canAllocateSlot(slot);
+        if (!eligible) {
+            return false;
+        }
+        if (!unmapHooksAreNoOps) {
+            unmapWithHooks(mm, va, pte, pfn, slot);
+            return true;
+        }
+        // Take the free slot, by raising its swap count from 0 to 1.
+        swap.duplicate(slot);
+        replacePte(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
+        writeAndFree(pfn, slot);
+        return true;
+    }
+
+    /** Whether the slot is free, its device is on, and no device of higher priority has room. */
+    boolean canAllocateSlot(@SlotNo int slot) {
+        // The guard returns the reason for a rejection, or null if there is none.
+        return k.guards.canAllocSlots(slot, /* order= */ 0) == null;
+    }
+
+    private void replacePte(int at, long oldPte, long newPte) {
+        ptes[at] = newPte;
+        tables.changedAll(at, oldPte, newPte, /* count= */ 1);
+    }
+
+    /**
+     * Writes out and frees a page whose PTE has just become a swap entry. If saving its tags fails, the page is put in
+     * the swap cache instead.
+     */
+    void writeAndFree(@PfnNo int pfn, @SlotNo int slot) {
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        boolean saved = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
+        k.tagAccess.endAllocations();
+        if (saved) {
+            swap.setData(slot, frames.data(pfn));
+            zap.free(pfn);
+        } else {
+            // Drop the old PTE's mapping and reference.
+            frames.drop(pfn, /* dirty= */ true);
+            k.release.addToSwapCache(pfn, slot);
+        }
+    }
+
+    /**
+     * Swaps out one page through the swap cache, and calls all hooks. The arch code may save the tags when the page is
+     * unmapped, or when it is written. If saving fails at either point, the page stays in memory.
+     */
+    private void unmapWithHooks(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot) {
+        k.release.addToSwapCache(pfn, slot);
+        frames.setDirty(pfn, true);
+        swap.duplicate(slot);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
+        k.tagAccess.endAllocations();
+        if (!saved) {
+            // The PTE stays, so undo swap.duplicate().
+            k.release.swapFree(slot);
+            return;
+        }
+        k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
+        // Drop the mapping and its reference.
+        frames.drop(pfn, /* dirty= */ false);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        boolean readyToWrite = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
+        if (readyToWrite) {
+            swap.setData(slot, frames.data(pfn));
+            k.arch.swapCacheDropped(pfn, slot);
+            k.release.deleteFromSwapCache(pfn);
+        }
+        k.tagAccess.endAllocations();
+    }
+}

@@ -1,0 +1,93 @@
+package dev.pagetwin.impl.mm;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.SparseIntArray;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
+
+/**
+ * The pages that processes have pinned with {@code pin_user_pages}. A pin is recorded under the address through which
+ * it was taken: the number of an address space, {@code mm}, and a virtual page in it, {@code va}. Each address has at
+ * most one pin. The page stays pinned even if the process unmaps that address.
+ */
+public final class PinTable {
+    /** A bit of {@link #flags}: the pin was taken for writing. */
+    private static final int PIN_WRITE = 1;
+
+    /** A bit of {@link #flags}: the process has not unmapped or moved the page since it pinned the page. */
+    private static final int PIN_STILL_MAPPED = 1 << 1;
+
+    /** The number of virtual pages in each address space. */
+    private final int pagesPerMm;
+
+    /** The page that was pinned at each address. */
+    private final SparseIntArray pages;
+
+    /** {@link #PIN_WRITE} and {@link #PIN_STILL_MAPPED} for each address. */
+    private final SparseIntArray flags;
+
+    PinTable(int mmCount, int pagesPerMm) {
+        this.pagesPerMm = pagesPerMm;
+        pages = new SparseIntArray(mmCount * pagesPerMm, Ids.NO_PFN);
+        flags = new SparseIntArray(mmCount * pagesPerMm, /* defaultValue= */ 0);
+    }
+
+    /** The page that was pinned at this address, or {@link Ids#NO_PFN}. */
+    public @PfnNo int page(int mm, @VpnNo int va) {
+        return Ids.pfn(pages.get(index(mm, va)));
+    }
+
+    /** Whether no page is pinned. */
+    public boolean isEmpty() {
+        return pages.isAllDefault() && flags.isAllDefault();
+    }
+
+    /** Whether the pin has {@code FOLL_WRITE}. */
+    public boolean isForWrite(int mm, @VpnNo int va) {
+        return (flags.get(index(mm, va)) & PIN_WRITE) != 0;
+    }
+
+    /** Whether the process has neither unmapped nor moved the page since pinning it. */
+    public boolean isStillMapped(int mm, @VpnNo int va) {
+        return (flags.get(index(mm, va)) & PIN_STILL_MAPPED) != 0;
+    }
+
+    /** Records a new pin, with {@code FOLL_WRITE} if {@code write}. */
+    public void add(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
+        pages.set(index(mm, va), pfn);
+        flags.set(index(mm, va), PIN_STILL_MAPPED | (write ? PIN_WRITE : 0));
+    }
+
+    /** Records that the page pinned here, if any, was unmapped or moved. */
+    public void markUnmapped(int mm, @VpnNo int va) {
+        int index = index(mm, va);
+        flags.set(index, flags.get(index) & ~PIN_STILL_MAPPED);
+    }
+
+    /** Forgets the pin at this address. */
+    public void remove(int mm, @VpnNo int va) {
+        pages.set(index(mm, va), Ids.NO_PFN);
+        flags.set(index(mm, va), 0);
+    }
+
+    /** Forgets all pins of an address space. */
+    void removeAll(int mm) {
+        pages.clear(mm * pagesPerMm, pagesPerMm);
+        flags.clear(mm * pagesPerMm, pagesPerMm);
+    }
+
+    void save(Snapshot.Writer out) {
+        pages.save(out);
+        flags.save(out);
+    }
+
+    void load(Snapshot.Reader in) {
+        pages.load(in);
+        flags.load(in);
+    }
+
+    private int index(int mm, @VpnNo int va) {
+        return mm * pagesPerMm + va;
+    }
+}

@@ -1,0 +1,344 @@
+package dev.pagetwin.impl.mm;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
+import java.util.function.LongUnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Stores the page tables of all address spaces as one flat array, and reads and writes single PTEs in it. The subclass
+ * {@link PageTables} builds Linux's PTE accessors on these primitives.
+ *
+ * <p>A <em>word</em> is a raw 64-bit PTE, in the format of {@link PteCodec}. It is addressed by the number of its
+ * address space, {@code mm}, and of its virtual page, {@code va}. For example, with 8 pages in each address space, the
+ * PTE of {@code mm} 1 and {@code va} 3 is {@code words[11]}. Each write also updates two search aids: {@link #counts}
+ * lets a scan skip empty ranges, and {@link #lowestPfn} and {@link #highestPfn} let an rmap walk skip address spaces.
+ *
+ * <p>The checker can attach two things. A <em>listener</em> hears of each PTE write and TLB flush, and tests that the
+ * architecture's rules are obeyed. The model has no TLB, so a flush is only such a report. An {@link OtherCpu} tests
+ * races: it may set a young or dirty bit just before the kernel reads or writes a PTE.
+ */
+public abstract class RawPageTables {
+    /** The size of a <em>counting block</em>: so many consecutive PTEs share one set of counters in {@link #counts}. */
+    public static final int BLOCK = 1 << PteCounts.BLOCK_SHIFT;
+
+    /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
+    private static final int MAX_WORDS = 1 << 30;
+
+    // The PFN bounds of an address space that has mapped nothing. No PFN lies between them.
+    private static final int EMPTY_LOWEST_PFN = Integer.MAX_VALUE;
+    private static final int EMPTY_HIGHEST_PFN = -1;
+
+    /** The number of virtual pages in each address space. */
+    private final int vas;
+
+    /** The raw PTEs of all address spaces. */
+    final long[] words;
+
+    /**
+     * For each counting block, the number of its PTEs of each <em>kind</em>: present, swap entry or migration entry. A
+     * search for one kind can thus skip the blocks that have no such PTE.
+     */
+    private final PteCounts counts;
+
+    /**
+     * The <em>PFN bounds</em>: for each address space, the lowest and the highest PFN that its PTEs have ever referred
+     * to. An rmap walk skips an address space if the page lies outside the bounds. Every PTE write widens them as
+     * needed.
+     */
+    private final int[] lowestPfn;
+
+    private final int[] highestPfn;
+
+    /** How often a valid, young PTE has been overwritten while {@link #otherCpu} was set. */
+    private int racedYoungWrites;
+
+    private @Nullable HardwareListener listener;
+
+    /** The CPU that races with the kernel, or null. */
+    @Nullable
+    OtherCpu otherCpu;
+
+    /** @throws IllegalArgumentException if the PTEs of all address spaces do not fit in one array */
+    RawPageTables(Geometry geometry) {
+        vas = geometry.vas();
+        if ((long) geometry.mms() * vas > MAX_WORDS) {
+            throw new IllegalArgumentException("mms=" + geometry.mms() + " times vas=" + vas + " is too much");
+        }
+        words = new long[geometry.mms() * vas];
+        counts = new PteCounts(words.length);
+        lowestPfn = new int[geometry.mms()];
+        highestPfn = new int[geometry.mms()];
+        Arrays.fill(lowestPfn, EMPTY_LOWEST_PFN);
+        Arrays.fill(highestPfn, EMPTY_HIGHEST_PFN);
+    }
+
+    /**
+     * The raw PTEs, ordered by address space. With contpte, a raw PTE may lack the young and dirty bits of its block.
+     */
+    public final long[] words() {
+        return words;
+    }
+
+    /** The index of a PTE in {@link #words}. */
+    protected final int at(int mm, int va) {
+        return mm * vas + va;
+    }
+
+    /** The index of a PTE in {@link #words}: the public form of {@link #at}. */
+    public final int index(int mm, @VpnNo int va) {
+        return at(mm, va);
+    }
+
+    /** The number of virtual pages per address space. */
+    protected final int vas() {
+        return vas;
+    }
+
+    /** Sets the listener for page table writes and TLB flushes. */
+    public final void setListener(@Nullable HardwareListener value) {
+        listener = value;
+    }
+
+    final @Nullable HardwareListener listener() {
+        return listener;
+    }
+
+    /** Whether another CPU races with the kernel. */
+    public final boolean isRacing() {
+        return otherCpu != null;
+    }
+
+    // ---- reading and writing one PTE
+
+    /** {@code __ptep_get}: reads a raw PTE. A racing CPU may act just before. */
+    protected final long word(int mm, int va) {
+        if (otherCpu != null) {
+            otherCpu.beforeRead(mm, va);
+        }
+        return words[mm * vas + va];
+    }
+
+    /** {@code __set_pte}: a plain store. */
+    protected final void write(int mm, int va, long word) {
+        exchange(mm, va, word);
+    }
+
+    /** {@code xchg_relaxed}: stores a PTE, and returns the old PTE. */
+    protected final long exchange(int mm, int va, long word) {
+        if (otherCpu != null) {
+            otherCpu.beforeWrite(mm, va);
+        }
+        return storeAndReport(mm, va, word);
+    }
+
+    /**
+     * {@code cmpxchg_relaxed}: stores {@code word} if the current PTE equals {@code expected}. Returns the old PTE in
+     * either case.
+     */
+    protected final long compareAndExchange(int mm, int va, long expected, long word) {
+        if (otherCpu != null) {
+            otherCpu.beforeWrite(mm, va);
+        }
+        long found = words[mm * vas + va];
+        return found == expected ? storeAndReport(mm, va, word) : found;
+    }
+
+    /** Changes a PTE in place with a {@code cmpxchg} loop, so that no hardware update is lost. */
+    protected final void update(int mm, int va, LongUnaryOperator change) {
+        long oldValue;
+        do {
+            oldValue = word(mm, va);
+        } while (compareAndExchange(mm, va, oldValue, change.applyAsLong(oldValue)) != oldValue);
+    }
+
+    /** Stores a PTE and tells the listener. Returns the old PTE. */
+    private long storeAndReport(int mm, int va, long word) {
+        long oldValue = storeUnreported(mm, va, word);
+        if (otherCpu != null && PteCodec.isValid(oldValue) && PteCodec.isYoung(oldValue)) {
+            racedYoungWrites++;
+        }
+        if (listener != null) {
+            listener.pteWritten(mm, Ids.vpn(va), oldValue, word);
+        }
+        return oldValue;
+    }
+
+    /** Stores a PTE without telling the listener, and updates the counters and PFN bounds. Returns the old PTE. */
+    private long storeUnreported(int mm, int va, long word) {
+        int index = mm * vas + va;
+        long oldValue = words[index];
+        words[index] = word;
+        widenPfnBounds(mm, word);
+        counts.changed(index, oldValue, word);
+        return oldValue;
+    }
+
+    /**
+     * How often a valid, young PTE has been overwritten while another CPU was racing with the kernel. A subclass reads
+     * this count before and after it clears young bits. If the count has grown, some PTE was young when it was written,
+     * perhaps because the other CPU had just accessed its page.
+     */
+    protected final int racedYoungWrites() {
+        return racedYoungWrites;
+    }
+
+    // ---- whole PMDs and address spaces
+
+    /**
+     * {@code set_pmd_at} or {@code pmd_clear}, including the caller's flush. There is no PMD level, so a PMD is stored
+     * as one PTE value for each of its {@code pages} pages. The listener hears of a single PMD write.
+     */
+    final void setPmd(int mm, @VpnNo int va, int pages, long pmd) {
+        long oldValue = words[at(mm, va)];
+        for (int i = 0; i < pages; i++) {
+            if (otherCpu != null) {
+                otherCpu.beforePmdWrite(mm, va + i);
+            }
+            storeUnreported(mm, va + i, PteCodec.ofPmd(pmd, i));
+        }
+        if (listener != null) {
+            listener.pmdWritten(mm, va, oldValue, pmd);
+        }
+        flushed(mm, va, pages);
+    }
+
+    /** Clears all page tables of an address space. */
+    public final void remove(int mm) {
+        lowestPfn[mm] = EMPTY_LOWEST_PFN;
+        highestPfn[mm] = EMPTY_HIGHEST_PFN;
+        // Jump from one non-empty PTE to the next.
+        int last = at(mm, vas - 1);
+        int index = firstOfKinds(at(mm, 0), last, PteCounts.ALL);
+        while (index <= last) {
+            counts.changed(index, words[index], PteCodec.NONE);
+            words[index] = PteCodec.NONE;
+            index = firstOfKinds(index, last, PteCounts.ALL);
+        }
+    }
+
+    // ---- TLB flushes
+
+    /** Reports a flush of the TLB of this CPU only, for {@code count} pages. */
+    protected final void flushedLocally(int mm, int va, int count) {
+        if (listener != null) {
+            listener.flushedLocally(mm, Ids.vpn(va), Ids.vpn(va + count - 1));
+        }
+    }
+
+    /** Reports a completed TLB flush of {@code count} pages, on all CPUs and devices. */
+    protected final void flushed(int mm, int va, int count) {
+        flushed(mm, va, count, /* devices= */ true);
+    }
+
+    /** Reports a TLB flush on all CPUs and, if {@code devices}, on devices ({@code arch_invalidate_secondary_tlbs}). */
+    protected final void flushed(int mm, int va, int count, boolean devices) {
+        if (listener != null) {
+            listener.flushed(mm, Ids.vpn(va), Ids.vpn(va + count - 1), devices);
+        }
+    }
+
+    // ---- PFN bounds
+
+    /** Whether the address space may have a present PTE or migration entry for the page. */
+    public final boolean mayMap(int mm, @PfnNo int pfn) {
+        return pfn >= lowestPfn[mm] && pfn <= highestPfn[mm];
+    }
+
+    /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */
+    public final void widenPfnBounds(int mm, @PfnNo int first, int count) {
+        if (count > 0) {
+            lowestPfn[mm] = Math.min(lowestPfn[mm], first);
+            highestPfn[mm] = Math.max(highestPfn[mm], first + count - 1);
+        }
+    }
+
+    /** Widens the address space's PFN bounds to include the bounds of the address space {@code other}. */
+    public final void inheritPfnBounds(int mm, int other) {
+        lowestPfn[mm] = Math.min(lowestPfn[mm], lowestPfn[other]);
+        highestPfn[mm] = Math.max(highestPfn[mm], highestPfn[other]);
+    }
+
+    /** Widens the address space's PFN bounds to include the page that the PTE refers to, if any. */
+    private void widenPfnBounds(int mm, long word) {
+        int pfn = pfnOf(word);
+        if (pfn >= 0) {
+            lowestPfn[mm] = Math.min(lowestPfn[mm], pfn);
+            highestPfn[mm] = Math.max(highestPfn[mm], pfn);
+        }
+    }
+
+    /** The PFN of a present PTE or migration entry, or -1. */
+    private static int pfnOf(long word) {
+        if (PteCodec.isPresent(word)) {
+            return PteCodec.pfn(word);
+        }
+        return PteCodec.isMigration(word) ? PteCodec.migrationPfn(word) : -1;
+    }
+
+    // ---- PTEs of a kind
+
+    /**
+     * Searches {@link #words} from the index {@code from} to the index {@code last} for a PTE of a wanted kind. Returns
+     * its index, or {@code last + 1} if there is none.
+     *
+     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#ALL} means any non-empty
+     *     PTE
+     */
+    final int firstOfKinds(int from, int last, int kinds) {
+        int index = counts.skipEmptyBlocks(from, last, kinds);
+        while (index <= last) {
+            // Setting the low bits rounds up to the last index of the counting block.
+            int lastOfBlock = index | (BLOCK - 1);
+            int end = Math.min(last, lastOfBlock);
+            for (; index <= end; index++) {
+                int kindBit = 1 << PteCounts.kind(words[index]);
+                if ((kinds & kindBit) != 0) {
+                    return index;
+                }
+            }
+            index = counts.skipEmptyBlocks(index, last, kinds);
+        }
+        return last + 1;
+    }
+
+    /**
+     * Updates {@link #counts} after a caller has changed {@code count} PTEs directly in {@link #words}, for speed. The
+     * caller must also pass newly mapped PFNs to {@link #widenPfnBounds}.
+     *
+     * @param index the index of one of the PTEs; all must lie in the same counting block
+     * @param oldValue any PTE of the kind that they had before
+     * @param newValue any PTE of the kind that they have now
+     */
+    public final void changedAll(int index, long oldValue, long newValue, int count) {
+        counts.changeKind(index, PteCounts.kind(oldValue), PteCounts.kind(newValue), count);
+    }
+
+    // ---- snapshots and self-check
+
+    /**
+     * Rebuilds derived state after loading a snapshot. The PFN bounds are not saved, so they become as wide as
+     * possible.
+     */
+    final void rebuildAfterLoad() {
+        counts.recount(words);
+        Arrays.fill(lowestPfn, 0);
+        Arrays.fill(highestPfn, Integer.MAX_VALUE);
+    }
+
+    /** Describes an inconsistent PTE counter or PFN bound, or returns an empty string. */
+    public final String miscounted() {
+        for (int index = 0; index < words.length; index++) {
+            int pfn = pfnOf(words[index]);
+            int mm = index / vas;
+            if (pfn >= 0 && (pfn < lowestPfn[mm] || pfn > highestPfn[mm])) {
+                return "mm " + mm + ": refers to pfn " + pfn + ", outside its PFN bounds";
+            }
+        }
+        return counts.malformed(words);
+    }
+}
