@@ -46,7 +46,7 @@ final class CexShow {
     /** Writes the requested files, or prints the counterexample. The HTML page quotes {@code replayCommand}. */
     void show(String replayCommand) {
         if (output.itf() != null) {
-            CexFiles.rejectIfProblem(file, ReplayCost.tooLargeToExport(cex));
+            CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLargeToExport(cex));
         }
         RecordedRun recording = replay();
         output.writeIfRequested(

@@ -80,7 +80,7 @@ final class CounterexampleUpdater {
         // - source: the search that first found the steps.
         return found.withIdAndTitle(old.id(), old.title())
                 .withDescription(old.description(), old.why())
-                .withEnd(found.end() == null ? old.end() : found.end())
+                .withImpact(found.impact() == null ? old.impact() : found.impact())
                 .withMinimal(old.minimal())
                 .withSource(old.source());
     }

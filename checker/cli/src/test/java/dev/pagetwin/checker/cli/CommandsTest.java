@@ -245,11 +245,11 @@ class CommandsTest {
         Run run = Run.of(cex.bounds(), design, Compare.STATE, ops);
         Counterexample longer = cex.withRun(run, new Minimal(ops.size(), null, Minimal.Claim.UNFINISHED));
         Path file = temp.resolve("unuse-restore-skips-prot-none.cex");
-        Files.writeString(file, Counterexamples.print(longer.withEnd(cex.end())));
+        Files.writeString(file, Counterexamples.print(longer.withImpact(cex.impact())));
         assertThat(CliRun.of("shrink", file).code()).isEqualTo(ExitCode.PASS);
         Counterexample shrunk = Counterexamples.load(file);
         assertThat(shrunk.steps()).hasSameSizeAs(cex.steps());
-        assertThat(shrunk.end()).isEqualTo(cex.end());
+        assertThat(shrunk.impact()).isEqualTo(cex.impact());
     }
 
     @Test

@@ -226,7 +226,7 @@ public final class OpKind {
         }
 
         /** The default value, which counterexample files omit, or null if there is none. */
-        public @Nullable Object implied() {
+        public @Nullable Object defaultValue() {
             return switch (name()) {
                 case "into" -> 0; // by default, the operation Split splits a folio into order 0
                 case "uneven" -> false; // and all its pieces have the same size

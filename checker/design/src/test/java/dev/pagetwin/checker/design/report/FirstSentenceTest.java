@@ -101,7 +101,7 @@ class FirstSentenceTest {
             Counterexample cex = Counterexamples.load(bug.file());
             // The file's harm, that of the failing step alone, and none.
             for (Counterexample variant :
-                    List.of(cex, cex.withEnd(Counterexample.End.atFailingStep(cex, bug.design())), cex.withEnd(null))) {
+                    List.of(cex, cex.withImpact(Counterexample.Impact.atFailingStep(cex, bug.design())), cex.withImpact(null))) {
                 String sentence = FailureSentence.of(variant);
                 untruths(sentence, variant).forEach(word -> untrue.add(bug.id() + ": " + word + " in: " + sentence));
             }
@@ -132,7 +132,7 @@ class FirstSentenceTest {
         CompiledDesigns.compile(classes, Map.of(example, source.replace(correct, wrong)));
         UserDesign design = UserDesign.load("example." + example, List.of(classes));
         Counterexample cex = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
-        return FailureSentence.of(cex.withEnd(Counterexample.End.atFailingStep(cex, design)));
+        return FailureSentence.of(cex.withImpact(Counterexample.Impact.atFailingStep(cex, design)));
     }
 
     @Test

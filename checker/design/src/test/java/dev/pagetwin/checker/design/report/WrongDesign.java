@@ -80,7 +80,7 @@ enum WrongDesign {
     /** The report of the failure. */
     String page(Design design) throws Exception {
         Counterexample found = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
-        Counterexample cex = found.withEnd(Counterexample.End.atFailingStep(found, design));
+        Counterexample cex = found.withImpact(Counterexample.Impact.atFailingStep(found, design));
         return CexPage.ofFailure(
                         cex, RecordedRun.of(cex, design), design, ReplayCommands.forCexFile(cex, design, "test.cex"))
                 .html();

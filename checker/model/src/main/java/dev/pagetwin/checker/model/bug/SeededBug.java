@@ -61,7 +61,7 @@ public record SeededBug(
     public String harm() {
         Counterexample cex = committedCounterexample();
         // The optional end of a counterexample says how a program would notice the bug.
-        Counterexample.End end = cex == null ? null : cex.end();
+        Counterexample.Impact end = cex == null ? null : cex.impact();
         return end == null ? "no known user-visible impact" : end.harm().words();
     }
 

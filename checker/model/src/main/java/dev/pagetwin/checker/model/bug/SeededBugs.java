@@ -34,7 +34,7 @@ public final class SeededBugs {
                     ParkedTagsBugs.ALL,
                     SeriesBugs.ALL,
                     TagBufferBugs.ALL,
-                    ServiceBugs.ALL)
+                    StorageHookBugs.ALL)
             .flatMap(List::stream)
             .sorted(Comparator.comparing(SeededBug::id))
             .toList();

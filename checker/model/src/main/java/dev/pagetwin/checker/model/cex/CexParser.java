@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Difference;
@@ -58,7 +58,7 @@ public final class CexParser {
     private static final Pattern HARM = Pattern.compile("step ([0-9]+), ([A-Z][A-Za-z0-9]*): (.+)");
 
     private final LineCursor lines;
-    private final FieldCursor fields;
+    private final FieldReader fields;
 
     /** The machine of a counterexample: the name of its configuration (the preset), and its sizes and settings. */
     private record PresetAndBounds(String preset, Bounds bounds) {}
@@ -70,11 +70,11 @@ public final class CexParser {
      * @param impact the harm, and the steps after the failing step that lead to it; null without a {@code harm} field
      * @param why the cause, or empty
      */
-    private record Footer(int failingStep, List<Difference> differences, @Nullable End impact, String why) {}
+    private record Footer(int failingStep, List<Difference> differences, @Nullable Impact impact, String why) {}
 
     private CexParser(LineCursor lines) {
         this.lines = lines;
-        this.fields = new FieldCursor(lines);
+        this.fields = new FieldReader(lines);
     }
 
     static Counterexample parse(LineCursor lines) throws CexException {
@@ -142,7 +142,7 @@ public final class CexParser {
     private PresetAndBounds readBoundsAndProfile() throws CexException {
         WordCursor words = fields.read("bounds");
         Word presetWord = words.next();
-        String preset = FieldCursor.parsePresetName(presetWord);
+        String preset = FieldReader.parsePresetName(presetWord);
         BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
         // The line may end with the regions of RAM that hold tags.
         List<Region> regions = BoundsReader.readRegions(words, sizes);
@@ -168,7 +168,7 @@ public final class CexParser {
         }
         addProperty(word, word.text(), broken);
         words.requireEndOfLine();
-        FieldCursor.requireFitsOnLine(word, String.join(", ", broken).length());
+        FieldReader.requireFitsOnLine(word, String.join(", ", broken).length());
         return broken;
     }
 
@@ -203,10 +203,10 @@ public final class CexParser {
     private Footer readFooter(List<Step> steps) throws CexException {
         int failingStep = readFailingStep(steps.size());
         List<Difference> differences = DifferenceReader.readDifferences(lines);
-        End impact = null;
+        Impact impact = null;
         if (fields.isNext("harm")) {
             List<Step> stepsAfterFailure = steps.subList(failingStep, steps.size());
-            impact = new End(stepsAfterFailure, readHarm(steps.size()));
+            impact = new Impact(stepsAfterFailure, readHarm(steps.size()));
         }
         boolean hasWhy = !lines.nextStartsWith(CexPrinter.SECTION_SEPARATOR);
         String why = hasWhy ? fields.readFreeText("why", /* expected= */ "the root cause in a sentence") : "";
@@ -245,7 +245,7 @@ public final class CexParser {
             throw phrase.unexpected(
                     "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
-        FieldCursor.requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
+        FieldReader.requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
         String property = String.valueOf(parts.group(2));
         String sentence = String.valueOf(parts.group(3));
         return HarmReader.read(property, sentence);

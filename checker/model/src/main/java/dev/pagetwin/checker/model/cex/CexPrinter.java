@@ -162,7 +162,7 @@ public final class CexPrinter {
         divergenceLine = nextLineNumber();
         printField("diverge", "step " + cex.divergence().step());
         printDifferences(cex.divergence().differences());
-        Counterexample.End impact = cex.end();
+        Counterexample.Impact impact = cex.impact();
         if (impact != null) {
             Harm harm = impact.harm();
             printField("harm", "step " + cex.allSteps().size() + ", " + harm.property() + ": " + harm.words());

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The first difference is the <em>divergence</em>. It is often internal, and a program notices it only later. For
  * example, step 5 forgets to save a page's tags, and the program reads a wrong tag at step 8. Then {@code steps} holds
- * the steps 1 to 5. The {@link End} holds the steps 6 to 8, and the {@link Harm}: the tags are lost.
+ * the steps 1 to 5. The {@link Impact} holds the steps 6 to 8, and the {@link Harm}: the tags are lost.
  *
  * @param id the file name without its extension, in kebab case
  * @param title a one-sentence description of the bug
@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
  * @param steps the steps up to the divergence, with the specification's results
  * @param divergence the failure at the last step; the constructor cleans and shortens its text to fit the file
- * @param end what a program would notice, or null if that is not known
+ * @param impact what a program would notice, or null if that is not known
  * @param why the root cause in one sentence, or empty
  */
 public record Counterexample(
@@ -54,7 +54,7 @@ public record Counterexample(
         List<String> description,
         List<Step> steps,
         Divergence divergence,
-        @Nullable End end,
+        @Nullable Impact impact,
         String why) {
 
     /**
@@ -72,8 +72,8 @@ public record Counterexample(
      *     specification gives when it continues from the implementation's wrong state.
      * @param harm the harm after the last step, such as lost tags
      */
-    public record End(List<Step> steps, Harm harm) {
-        public End {
+    public record Impact(List<Step> steps, Harm harm) {
+        public Impact {
             steps = List.copyOf(steps);
         }
 
@@ -81,17 +81,17 @@ public record Counterexample(
          * The impact without further steps: the harm that the failing step does, or else the harm that could follow
          * from the wrong state. Returns null if neither is known.
          */
-        public static @Nullable End atFailingStep(Counterexample cex, Design design) {
-            End immediate = afterFurtherSteps(cex, design, /* ops= */ List.of());
+        public static @Nullable Impact atFailingStep(Counterexample cex, Design design) {
+            Impact immediate = afterFurtherSteps(cex, design, /* ops= */ List.of());
             if (immediate != null) {
                 return immediate;
             }
             Harm risk = RiskReplay.findRisk(cex.bounds(), design, cex.compare(), cex.ops());
-            return risk == null ? null : new End(List.of(), risk);
+            return risk == null ? null : new Impact(List.of(), risk);
         }
 
         /** Runs the counterexample and then {@code ops}, until the first harm. Returns null if no harm is found. */
-        public static @Nullable End afterFurtherSteps(Counterexample cex, Design design, List<Op> ops) {
+        public static @Nullable Impact afterFurtherSteps(Counterexample cex, Design design, List<Op> ops) {
             ImpactRun run = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
             if (run == null) {
                 // The run was inconclusive.
@@ -111,12 +111,12 @@ public record Counterexample(
                 taken.add(new Step(op, result));
             }
             Harm harm = run.harm();
-            return harm == null ? null : new End(taken, harm);
+            return harm == null ? null : new Impact(taken, harm);
         }
 
         /** Runs these steps again, and returns the impact that they have now. Returns null if no harm is found. */
         @Nullable
-        End replay(Counterexample cex, Design design) {
+        Impact replay(Counterexample cex, Design design) {
             List<Op> ops = steps.stream().map(Step::op).toList();
             return ops.isEmpty() ? atFailingStep(cex, design) : afterFurtherSteps(cex, design, ops);
         }
@@ -133,7 +133,7 @@ public record Counterexample(
         CounterexampleValidator.checkDescription(description);
 
         steps = List.copyOf(steps);
-        CounterexampleValidator.checkSteps(bounds, steps, end);
+        CounterexampleValidator.checkSteps(bounds, steps, impact);
 
         divergence = DivergenceSanitiser.sanitise(divergence);
         CounterexampleValidator.checkDivergence(divergence, steps.size());
@@ -212,9 +212,9 @@ public record Counterexample(
 
     /** All steps, including those after the divergence. */
     public List<Step> allSteps() {
-        return end == null
+        return impact == null
                 ? steps
-                : Stream.concat(steps.stream(), end.steps().stream()).toList();
+                : Stream.concat(steps.stream(), impact.steps().stream()).toList();
     }
 
     /** The operations of {@link #allSteps}. */
@@ -223,7 +223,7 @@ public record Counterexample(
     }
 
     /** A copy with this impact on a program. */
-    public Counterexample withEnd(@Nullable End value) {
+    public Counterexample withImpact(@Nullable Impact value) {
         return with(copy -> copy.impact = value);
     }
 
@@ -251,7 +251,7 @@ public record Counterexample(
     }
 
     /**
-     * A copy with the steps of another run, such as a shrunk run. The copy has no {@link End}, since the old impact
+     * A copy with the steps of another run, such as a shrunk run. The copy has no {@link Impact}, since the old impact
      * belongs to the old steps.
      *
      * @throws IllegalArgumentException if the run did not diverge
@@ -300,7 +300,7 @@ public record Counterexample(
         private List<String> description = Counterexample.this.description;
         private List<Step> steps = Counterexample.this.steps;
         private Divergence divergence = Counterexample.this.divergence;
-        private @Nullable End impact = Counterexample.this.end;
+        private @Nullable Impact impact = Counterexample.this.impact;
         private String why = Counterexample.this.why;
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
@@ -46,7 +46,7 @@ final class CounterexampleValidator {
      * @param bounds the machine's sizes, which limit the arguments of the steps
      * @param end the harm that a program would notice, and any further steps that lead to it; or null
      */
-    static void checkSteps(Bounds bounds, List<Step> steps, @Nullable End end) {
+    static void checkSteps(Bounds bounds, List<Step> steps, @Nullable Impact end) {
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
         requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
         if (end != null) {

@@ -69,7 +69,7 @@ public final class OpText {
     }
 
     private static boolean hasDefaultValue(OpKind.Arg arg, Op op) {
-        Object defaultValue = arg.implied();
+        Object defaultValue = arg.defaultValue();
         return defaultValue != null && defaultValue.equals(arg.of(op));
     }
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -119,18 +119,18 @@ public final class Replay {
 
     /** Checks that the steps after the divergence do the recorded harm, and that each of them is needed for it. */
     private static void checkHarm(Counterexample cex, Design design, List<String> findings) {
-        End recorded = cex.end();
+        Impact recorded = cex.impact();
         if (recorded == null) {
             return;
         }
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
-        End found = recorded.replay(cex, design);
+        Impact found = recorded.replay(cex, design);
         if (!Objects.equals(recorded, found)) {
             findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
                     + recorded.harm().words());
         }
         for (int i = 0; i < ops.size(); i++) {
-            End withoutStep = End.afterFurtherSteps(cex, design, without(ops, i));
+            Impact withoutStep = Impact.afterFurtherSteps(cex, design, without(ops, i));
             boolean doesSameHarm = withoutStep != null
                     && withoutStep.harm().property().equals(recorded.harm().property());
             if (doesSameHarm) {

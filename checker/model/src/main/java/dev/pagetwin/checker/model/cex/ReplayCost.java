@@ -15,10 +15,10 @@ public final class ReplayCost {
     // of one tag, which takes about 2 ns.
 
     /** The time limit of a replay: about a minute. */
-    public static final long MAX_REPLAY = 30_000_000_000L;
+    public static final long MAX_REPLAY_COST = 30_000_000_000L;
 
     /** The time limit for shrinking: about half an hour. Failures that our searches find need far less. */
-    public static final long MAX_SHRINK = 1_000_000_000_000L;
+    public static final long MAX_SHRINK_COST = 1_000_000_000_000L;
 
     /** The fixed cost of a step. */
     private static final long COST_PER_STEP = 20_000;
@@ -32,7 +32,7 @@ public final class ReplayCost {
     // ---- Memory. A state is measured in elements: its PTEs, page frames, swap slots, shmem pages and tags.
 
     /** The most state elements that an export of the state after every step may hold: a few hundred megabytes. */
-    public static final long MAX_RECORDED = 4_000_000;
+    public static final long MAX_EXPORTED_ELEMENTS = 4_000_000;
 
     /** The most operations, each with its arguments, that an exhaustive search may list: a few megabytes. */
     public static final long MAX_OPERATIONS = 200_000;
@@ -49,21 +49,21 @@ public final class ReplayCost {
 
     // ---- time
 
-    /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
-    public static @Nullable String tooLongToReplay(Counterexample cex) {
-        return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY, cex);
+    /** An error message if the replay would exceed {@link #MAX_REPLAY_COST}, else null. */
+    public static @Nullable String errorIfTooLongToReplay(Counterexample cex) {
+        return messageIfOverLimit(costOfReplay(cex), "comparisons in its replay", MAX_REPLAY_COST, cex);
     }
 
-    /** Like {@link #tooLongToReplay}, but for running the steps only once. */
-    public static @Nullable String tooLongToRun(Counterexample cex) {
+    /** Like {@link #errorIfTooLongToReplay}, but for running the steps only once. */
+    public static @Nullable String errorIfTooLongToRun(Counterexample cex) {
         long costOfRun = costOfStep(cex.bounds()) * cex.steps().size();
-        return messageIfOverLimit(costOfRun, "comparisons in its replay", MAX_REPLAY, cex);
+        return messageIfOverLimit(costOfRun, "comparisons in its replay", MAX_REPLAY_COST, cex);
     }
 
-    /** How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK}, up to the default budget. */
+    /** How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK_COST}, up to the default budget. */
     public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
         long costOfTrial = costOfStep(bounds) * Math.max(1, steps);
-        long trials = Math.min(ShrinkBudget.DEFAULT.trials(), MAX_SHRINK / costOfTrial);
+        long trials = Math.min(ShrinkBudget.DEFAULT.trials(), MAX_SHRINK_COST / costOfTrial);
         return new ShrinkBudget(Math.max(1, trials));
     }
 
@@ -89,13 +89,13 @@ public final class ReplayCost {
 
     // ---- memory
 
-    /** An error message if an export of all states would exceed {@link #MAX_RECORDED}, else null. */
-    public static @Nullable String tooLargeToExport(Counterexample cex) {
-        return messageIfOverLimit(recordedElements(cex), "state elements to show", MAX_RECORDED, cex);
+    /** An error message if an export of all states would exceed {@link #MAX_EXPORTED_ELEMENTS}, else null. */
+    public static @Nullable String errorIfTooLargeToExport(Counterexample cex) {
+        return messageIfOverLimit(elementsInAllStates(cex), "state elements to show", MAX_EXPORTED_ELEMENTS, cex);
     }
 
     /** The number of state elements in the initial state and the state after every step. */
-    public static long recordedElements(Counterexample cex) {
+    public static long elementsInAllStates(Counterexample cex) {
         return stateElements(cex.bounds()) * (cex.steps().size() + 1L);
     }
 
@@ -109,7 +109,7 @@ public final class ReplayCost {
     }
 
     /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
-    public static @Nullable String tooManyOperations(Counterexample cex) {
+    public static @Nullable String errorIfTooManyOperations(Counterexample cex) {
         return messageIfOverLimit(operationCount(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
     }
 

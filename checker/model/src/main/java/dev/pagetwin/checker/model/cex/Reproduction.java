@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -43,7 +43,7 @@ public final class Reproduction {
      * hold for files that the current version of pagetwin has written.
      */
     public static boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
-        End recorded = cex.end();
+        Impact recorded = cex.impact();
         return reproduces(cex, buggy, reference)
                 && (recorded == null || Objects.equals(recorded, recorded.replay(cex, buggy)));
     }

@@ -126,12 +126,12 @@ public final class StepReader {
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
-            boolean isRequired = arg.implied() == null;
+            boolean isRequired = arg.defaultValue() == null;
             if (isRequired || words.nextHasKey(arg.name())) {
                 Word value = words.nextValue(keys, /* index= */ values.size());
                 values.add(legalValuesOf(arg).read(value));
             } else {
-                values.add(arg.implied());
+                values.add(arg.defaultValue());
             }
         }
         Op op = kind.make(values);

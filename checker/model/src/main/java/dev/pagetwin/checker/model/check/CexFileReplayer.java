@@ -155,7 +155,7 @@ public final class CexFileReplayer {
      */
     private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
         Counterexample cex = file.counterexample();
-        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToRun(cex));
+        CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToRun(cex));
         DesignField.requireSameParameters(cex, design);
         TargetReplay result = TargetReplay.of(cex, design, comparison);
         String skipReason = result.skipReason();

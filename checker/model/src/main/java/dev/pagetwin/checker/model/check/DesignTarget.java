@@ -63,7 +63,7 @@ public record DesignTarget(
         }
         if (exhaustive != null) {
             // This throws BadInput if the machine is too large for an exhaustive search.
-            CexFiles.rejectIfProblem(cexFile, ReplayCost.tooManyOperations(cex));
+            CexFiles.rejectIfProblem(cexFile, ReplayCost.errorIfTooManyOperations(cex));
         }
         ShrinkResults results = new ShrinkResults(file, cexFile, context);
         // Run the steps again. A divergence describes a failure, and is null if all steps pass.

@@ -46,7 +46,7 @@ final class SeededBugReplayer {
      */
     TestResult replay(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
-        CexFiles.rejectIfProblem(file, ReplayCost.tooLongToReplay(cex));
+        CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToReplay(cex));
         // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
         // check, which tests only the results and the failure.
         List<String> problems = verifier.findings(file, design, Designs.reference());

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explain;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
 import dev.pagetwin.checker.model.random.Limit;
@@ -17,7 +17,7 @@ import java.util.Set;
  * Shrinks a counterexample that was read from a file, for the command {@code shrink}. The command first calls
  * {@link #shrink}. If the steps have changed, it then calls {@link #withRecomputedHarm}, because the file's
  * <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps. A counterexample's
- * {@link End} holds the harm, and any further steps that lead from the failure to the harm.
+ * {@link Impact} holds the harm, and any further steps that lead from the failure to the harm.
  */
 public final class CexFileShrinker {
     private CexFileShrinker() {}
@@ -48,13 +48,13 @@ public final class CexFileShrinker {
      */
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
-        End oldEnd = before.end();
+        Impact oldEnd = before.impact();
         List<Op> oldStepsToHarm = oldEnd == null
                 ? List.of()
                 : oldEnd.steps().stream().map(Counterexample.Step::op).toList();
-        End end = End.afterFurtherSteps(changed, design, oldStepsToHarm);
+        Impact end = Impact.afterFurtherSteps(changed, design, oldStepsToHarm);
         if (end != null) {
-            return changed.withEnd(end);
+            return changed.withImpact(end);
         }
         // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
         // a set of operations). The empty set disables no operation.

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexTextRules;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.ReplayCost;
@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #minimise} shrinks the steps.
  *   <li>{@link #draftOf} makes a <em>draft</em> of them: a counterexample that is not yet complete.
  *   <li>{@link #withHarmAndDescription} adds the <em>harm</em>, which is the effect that user space sees, such as lost
- *       tags. The counterexample's {@link End} holds the harm, and any further steps that lead to it.
+ *       tags. The counterexample's {@link Impact} holds the harm, and any further steps that lead to it.
  *   <li>{@link #withNameOfBug} names the counterexample, if the bug is a <em>seeded</em> one that we have planted.
  * </ol>
  */
@@ -114,7 +114,7 @@ public final class CounterexampleDrafts {
             Counterexample draft, Design design, Preset preset, long stepBudget, Stop stop) {
         Limit limit = Limit.ofSteps(stepBudget).withStopSignal(stop);
         Counterexample withHarm = HarmSearch.withHarm(draft, design, preset, limit);
-        return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.end()), NO_ROOT_CAUSE);
+        return withHarm.withDescription(DescriptionDraft.describe(withHarm.steps(), withHarm.impact()), NO_ROOT_CAUSE);
     }
 
     /** Gives a counterexample the id and the title of its seeded bug. */
@@ -145,12 +145,12 @@ public final class CounterexampleDrafts {
                 run,
                 lengthClaim,
                 /* source= */ "pagetwin show --serve");
-        End end = End.atFailingStep(draft, design);
+        Impact end = Impact.atFailingStep(draft, design);
         SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
         String title = bug == null ? draft.title() : bug.title();
         Counterexample named = draft.withIdAndTitle(UNNAMED, title).withIdFromSteps();
         return named.withBug(bugId)
-                .withEnd(end)
+                .withImpact(end)
                 .withDescription(DescriptionDraft.describe(draft.steps(), end), NO_ROOT_CAUSE);
     }
 

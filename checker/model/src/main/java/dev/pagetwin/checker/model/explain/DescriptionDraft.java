@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explain;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.spec.Result;
@@ -29,7 +29,7 @@ final class DescriptionDraft {
      * @param end the failure's effect on user space, with the further steps that lead to it. If it is not null, those
      *     steps are described too, and the last line states the effect
      */
-    static List<String> describe(List<Step> steps, @Nullable End end) {
+    static List<String> describe(List<Step> steps, @Nullable Impact end) {
         List<String> lines = new ArrayList<>();
         int skipped = steps.size() > MAX_STEPS ? steps.size() - LAST_STEPS : 0;
         if (skipped > 0) {

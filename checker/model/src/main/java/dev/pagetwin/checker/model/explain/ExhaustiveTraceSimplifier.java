@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.explain;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.ReplayCost;
@@ -95,9 +95,9 @@ public final class ExhaustiveTraceSimplifier {
                 lengthClaim,
                 "exhaustive search");
         // The end of a counterexample holds the failure's effect on user space.
-        End end = End.atFailingStep(draft, design);
+        Impact end = Impact.atFailingStep(draft, design);
         List<String> description = DescriptionDraft.describe(draft.steps(), end);
-        return draft.withEnd(end).withDescription(description, CounterexampleDrafts.NO_ROOT_CAUSE);
+        return draft.withImpact(end).withDescription(description, CounterexampleDrafts.NO_ROOT_CAUSE);
     }
 
     /**

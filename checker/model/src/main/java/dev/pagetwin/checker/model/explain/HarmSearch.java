@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.explain;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
@@ -60,15 +60,15 @@ final class HarmSearch {
      * @param preset the configuration from which random steps are drawn: a machine size and the enabled operations
      */
     public static Counterexample withHarm(Counterexample cex, Design design, Preset preset, Limit limit) {
-        End end = new HarmSearch(cex, design).search(preset, limit);
-        return end == null ? cex : cex.withEnd(end);
+        Impact end = new HarmSearch(cex, design).search(preset, limit);
+        return end == null ? cex : cex.withImpact(end);
     }
 
-    /** Returns the {@link End} for the counterexample: the further steps and their harm. Null if no harm is known. */
-    private @Nullable End search(Preset preset, Limit limit) {
-        boolean harmsAtOnce = End.afterFurtherSteps(cex, design, /* ops= */ List.of()) != null;
+    /** Returns the {@link Impact} for the counterexample: the further steps and their harm. Null if no harm is known. */
+    private @Nullable Impact search(Preset preset, Limit limit) {
+        boolean harmsAtOnce = Impact.afterFurtherSteps(cex, design, /* ops= */ List.of()) != null;
         if (harmsAtOnce || replayCounterexample() == null) {
-            return End.atFailingStep(cex, design);
+            return Impact.atFailingStep(cex, design);
         }
         // The attempts alternate between a few promising operations and all operations of the preset.
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
@@ -81,7 +81,7 @@ final class HarmSearch {
             }
             stepsSpent += cex.steps().size() + continuation.ops().size();
         }
-        return End.atFailingStep(cex, design);
+        return Impact.atFailingStep(cex, design);
     }
 
     /** A run that has reached the wrong state, and can go on from there. Null if it cannot, as after a crash. */
@@ -124,7 +124,7 @@ final class HarmSearch {
     }
 
     /** Removes the steps of a harmful continuation that the harm does not need. */
-    private End shrink(List<Op> ops, Limit limit) {
+    private Impact shrink(List<Op> ops, Limit limit) {
         Divergence harm = runForShrinker(ops).divergence();
         if (harm == null) {
             throw design.exceptionForUnrepeatedFailure();
@@ -133,7 +133,7 @@ final class HarmSearch {
         int totalSteps = cex.steps().size() + ops.size();
         ShrinkBudget budget = ReplayCost.shrinkBudget(cex.bounds(), totalSteps).withStop(limit.stop());
         MinimisedRun shrunk = Minimiser.minimise(cex.bounds(), ops, sameHarm, this::runForShrinker, budget);
-        End end = End.afterFurtherSteps(cex, design, shrunk.run().ops());
+        Impact end = Impact.afterFurtherSteps(cex, design, shrunk.run().ops());
         if (end == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
@@ -145,7 +145,7 @@ final class HarmSearch {
      * {@link Divergence} that says that an invariant is broken.
      */
     private Run runForShrinker(List<Op> ops) {
-        End end = End.afterFurtherSteps(cex, design, ops);
+        Impact end = Impact.afterFurtherSteps(cex, design, ops);
         if (end == null) {
             List<Result> placeholderResults = Collections.nCopies(ops.size(), Result.OK);
             return new Run(ops, placeholderResults, /* divergence= */ null);

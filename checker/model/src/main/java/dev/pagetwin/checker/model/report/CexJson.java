@@ -40,7 +40,7 @@ public record CexJson(
         @Nullable HarmJson harm,
         String why) {
     public static CexJson of(Counterexample cex) {
-        Counterexample.End end = cex.end();
+        Counterexample.Impact end = cex.impact();
         return new CexJson(
                 cex.id(),
                 cex.title(),
@@ -67,7 +67,7 @@ public record CexJson(
      * @param steps any further steps, after the failing step, that are needed to show the effect
      */
     record HarmJson(int step, String property, String words, List<StepJson> steps) {
-        static HarmJson of(Counterexample cex, Counterexample.End end) {
+        static HarmJson of(Counterexample cex, Counterexample.Impact end) {
             return new HarmJson(
                     cex.allSteps().size(),
                     end.harm().property(),

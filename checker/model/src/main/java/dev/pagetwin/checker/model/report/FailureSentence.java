@@ -59,7 +59,7 @@ public final class FailureSentence {
         if (read != null) {
             return read.sentence();
         }
-        Counterexample.End effectOnProgram = cex.end();
+        Counterexample.Impact effectOnProgram = cex.impact();
         boolean hasThrown = CrashPlace.describeThrowSite(failure) != null;
         if (effectOnProgram != null && !hasThrown) {
             return describeEffect(effectOnProgram);
@@ -110,7 +110,7 @@ public final class FailureSentence {
 
     // ---- case 2: the counterexample records an effect that the program can see
 
-    private String describeEffect(Counterexample.End effect) {
+    private String describeEffect(Counterexample.Impact effect) {
         Harm harm = effect.harm();
         if (harm instanceof Harm.LeakedTags leak) {
             return describeLeak(leak);

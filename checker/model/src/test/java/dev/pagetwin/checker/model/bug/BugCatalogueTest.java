@@ -46,7 +46,7 @@ class BugCatalogueTest {
     void nineInTenCounterexamplesStateTheirImpact() throws IOException, CexException {
         int telling = 0;
         for (SeededBug bug : SeededBugs.ALL) {
-            telling += Counterexamples.load(bug.file()).end() == null ? 0 : 1;
+            telling += Counterexamples.load(bug.file()).impact() == null ? 0 : 1;
         }
         assertThat(10 * telling).isGreaterThanOrEqualTo(9 * SeededBugs.ALL.size());
     }

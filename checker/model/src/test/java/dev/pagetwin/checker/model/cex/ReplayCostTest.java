@@ -46,8 +46,8 @@ class ReplayCostTest {
     @Test
     void acceptsExactlyTheMaximumNumberOfSteps() throws CexException {
         assertThat(ReplayCost.costOfStep(TINY)).isEqualTo(20_282);
-        assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_215))).isNull();
-        assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_216)))
+        assertThat(ReplayCost.errorIfTooLongToReplay(cex(TINY, 1_215))).isNull();
+        assertThat(ReplayCost.errorIfTooLongToReplay(cex(TINY, 1_216)))
                 .isEqualTo(
                         "found 30014763904 comparisons in its replay (steps 1216, state elements 5), expected at most 30000000000");
     }
@@ -56,8 +56,8 @@ class ReplayCostTest {
     void boundsTheCostOfATraceOfAllStates() throws CexException {
         Bounds wide = bounds(25, 1_000, 1);
         assertThat(ReplayCost.stateElements(wide)).isEqualTo(25_004);
-        assertThat(ReplayCost.tooLargeToExport(cex(wide, 158))).isNull();
-        assertThat(ReplayCost.tooLargeToExport(cex(wide, 159)))
+        assertThat(ReplayCost.errorIfTooLargeToExport(cex(wide, 158))).isNull();
+        assertThat(ReplayCost.errorIfTooLargeToExport(cex(wide, 159)))
                 .isEqualTo(
                         "found 4000640 state elements to show (steps 159, state elements 25004), expected at most 4000000");
     }
@@ -66,12 +66,12 @@ class ReplayCostTest {
     void theLargestMachineIsCountedWithoutOverflow() throws CexException {
         Bounds largest = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
         Counterexample cex = cex(largest, CexLimits.MAX_STEPS);
-        assertThat(ReplayCost.tooLongToRun(cex)).isNotNull();
-        assertThat(ReplayCost.tooLongToReplay(cex))
+        assertThat(ReplayCost.errorIfTooLongToRun(cex)).isNotNull();
+        assertThat(ReplayCost.errorIfTooLongToReplay(cex))
                 .startsWith("found 1262728694068800000 ")
                 .endsWith("(steps 50000, state elements 570672128), expected at most 30000000000");
-        assertThat(ReplayCost.tooLargeToExport(cex)).isNotNull();
-        assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
+        assertThat(ReplayCost.errorIfTooLargeToExport(cex)).isNotNull();
+        assertThat(ReplayCost.errorIfTooManyOperations(cex)).isNotNull();
         assertThat(ReplayCost.shrinkBudget(largest, CexLimits.MAX_STEPS)).isEqualTo(new ShrinkBudget(1));
     }
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Impact;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.Minimal.Claim;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -130,9 +130,9 @@ final class Samples {
                 random.nextInt(4) == 0 ? "" : text(60));
     }
 
-    private End end(Bounds bounds) {
+    private Impact end(Bounds bounds) {
         List<Step> steps = random.nextBoolean() ? List.of() : steps(bounds);
-        return new End(steps, HarmReader.read(pick(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
+        return new Impact(steps, HarmReader.read(pick(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
     }
 
     /** Consecutive regions, as many as fit. */

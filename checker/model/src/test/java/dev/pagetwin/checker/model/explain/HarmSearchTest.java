@@ -24,14 +24,14 @@ class HarmSearchTest {
                 .findFirst()
                 .orElseThrow();
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
-        Counterexample found = Counterexamples.load(bug.file()).withEnd(null);
+        Counterexample found = Counterexamples.load(bug.file()).withImpact(null);
         return HarmSearch.withHarm(found, bug.design(), preset, Limit.ofSteps(steps));
     }
 
     @Test
     void findsTheUserVisibleEffectOfADivergence() throws IOException, CexException {
-        Counterexample.End end =
-                Objects.requireNonNull(withHarm("fork-keeps-exclusive", 20_000).end());
+        Counterexample.Impact end =
+                Objects.requireNonNull(withHarm("fork-keeps-exclusive", 20_000).impact());
         assertThat(end.steps()).isNotEmpty();
         assertThat(end.harm().words()).contains("tags");
     }
@@ -41,6 +41,6 @@ class HarmSearchTest {
     @ValueSource(strings = {"allocation-ignores-priority", "ptep-get-forgets-young", "reference-clears-one"})
     @Tag("slow")
     void anInvisibleDifferenceDoesNoHarm(String id) throws IOException, CexException {
-        assertThat(withHarm(id, 20_000).end()).isNull();
+        assertThat(withHarm(id, 20_000).impact()).isNull();
     }
 }

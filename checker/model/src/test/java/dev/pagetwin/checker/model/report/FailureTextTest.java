@@ -46,18 +46,18 @@ class FailureTextTest {
             block p2, which holds no tag | tag storage leaks: block p2, which holds no tag
             """)
     void aLeakKeepsTheDesignsOwnWords(String leaked, String sentence) throws Exception {
-        Counterexample.End end =
-                new Counterexample.End(List.of(), HarmReader.read("NoLeakedTagStorage", "saved tags leak: " + leaked));
+        Counterexample.Impact end =
+                new Counterexample.Impact(List.of(), HarmReader.read("NoLeakedTagStorage", "saved tags leak: " + leaked));
 
-        assertThat(FailureSentence.of(committed("adi-zap-leaks-tags").withEnd(end)))
+        assertThat(FailureSentence.of(committed("adi-zap-leaks-tags").withImpact(end)))
                 .isEqualTo(sentence);
     }
 
     @Test
     void withoutAKnownEffectTheSentenceIsAboutTheState() throws Exception {
-        assertThat(FailureSentence.of(committed("unuse-forgets-restore").withEnd(null)))
+        assertThat(FailureSentence.of(committed("unuse-forgets-restore").withImpact(null)))
                 .isEqualTo("after unuse, page p0 should read tag 1, reads 0");
-        assertThat(FailureSentence.of(committed("set-keeps-cont").withEnd(null)))
+        assertThat(FailureSentence.of(committed("set-keeps-cont").withImpact(null)))
                 .startsWith("mremap.move-pte breaks a rule: ");
     }
 

@@ -77,7 +77,7 @@ final class CexPageSteps {
         addHeadingAbove(stepCount, "The check of progress goes on:");
 
         // cex.end() has the third group of steps, and the harm that the program suffers after them.
-        Counterexample.End end = cex.end();
+        Counterexample.Impact end = cex.impact();
         if (end != null && !end.steps().isEmpty()) {
             int first = steps.size();
             end.steps().forEach(this::addPassingStep);

@@ -30,8 +30,8 @@ import java.util.stream.LongStream;
  *
  * @see BugBuilder
  */
-final class ServiceBugs {
-    private ServiceBugs() {}
+final class StorageHookBugs {
+    private StorageHookBugs() {}
 
     static final List<SeededBug> ALL = List.of(
             // Tag storage hooks never release a block.
