@@ -224,7 +224,7 @@ public final class Bulk {
         // Only the pages that fit in both the old and the new length are moved.
         @VpnNo int last = Ids.vpn(va + Math.min(len, newLen) - 1);
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
-            @VpnNo int at = k.calls.next(mm);
+            @VpnNo int at = k.calls.mremapNext(mm);
             @VpnNo int destination = Ids.vpn(to + at - va);
             int handled = useFastPaths ? moveRuns.move(mm, at, destination, last - at + 1) : 0;
             if (handled == 0) {
@@ -238,7 +238,7 @@ public final class Bulk {
 
     /** Whether an mremap is still emptying its destination and tail, and so has no next PTE to move. */
     private boolean isClearingForMove(int mm) {
-        return k.calls.is(mm, CallKind.MOVING) && k.calls.next(mm) == Ids.NO_VPN;
+        return k.calls.is(mm, CallKind.MOVING) && k.calls.mremapNext(mm) == Ids.NO_VPN;
     }
 
     /** Zaps mremap's destination and tail, in address order. */

@@ -43,12 +43,12 @@ final class ForkRuns extends PteRuns {
             return forkSwapped(mm, child, va, count);
         }
         // The fast loop reads only frameWords, which shows neither pins nor migration destinations.
-        boolean canUseFastLoop = copyHookIsNoOp && setPteAtMostInitsTags() && frames.wordsHoldAllState();
+        boolean canUseFastLoop = copyHookIsNoOp && setPteHookAtMostInitsTags() && frames.noPinsOrMigrations();
         int i = 0;
         while (i < count) {
-            if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
+            if (canUseFastLoop && isPresentNonContpte(ptes[from + i])) {
                 int sharedPages = shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect);
-                countBatched(FastLoop.FORK, sharedPages);
+                addToStatistics(FastLoop.FORK, sharedPages);
                 i += sharedPages;
             }
             boolean copiedAnother = i < count && forkOne(mm, child, Ids.vpn(va + i), from + i, to + i);
@@ -59,7 +59,7 @@ final class ForkRuns extends PteRuns {
         }
         // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
         tables.inheritPfnBounds(child, mm);
-        tables.changedAll(to, PteCodec.NONE, firstPte, i);
+        tables.updatePteCounts(to, PteCodec.NONE, firstPte, i);
         return i;
     }
 
@@ -74,7 +74,7 @@ final class ForkRuns extends PteRuns {
         // The PTE bits that must be equal throughout the loop: valid, PROT_NONE, special, contiguous, user and tagged.
         long commonBits = PteCodec.exposure(ptes[from]);
         boolean needsTaggedPage = hookInitsTags && PteCodec.exposesTags(commonBits);
-        long requiredFlags = FrameWord.requiredBits(needsTaggedPage, /* exclusive= */ false);
+        long requiredFlags = FrameWord.requiredFlags(needsTaggedPage, /* exclusive= */ false);
         for (int i = 0; i < count; i++) {
             long pte = ptes[from + i];
             if (PteCodec.exposure(pte) != commonBits || ptes[to + i] != PteCodec.NONE) {
@@ -86,7 +86,7 @@ final class ForkRuns extends PteRuns {
                 return i;
             }
             // The page gets one more reference and one more mapping, and is no longer exclusive.
-            frameWords[pfn] = FrameWord.shared(structPage);
+            frameWords[pfn] = FrameWord.afterSharing(structPage);
             long shared = PteCodec.wrprotect(pte);
             ptes[from + i] = shared;
             ptes[to + i] = PteCodec.mkYoung(shared);
@@ -97,7 +97,7 @@ final class ForkRuns extends PteRuns {
     /** Shares one page with the child. Returns false, changing nothing, if the PTE must go the slow way. */
     private boolean forkOne(int mm, int child, @VpnNo int va, int from, int to) {
         long pte = PteCodec.canonical(ptes[from]);
-        if (!isSimplePresent(pte) || ptes[to] != PteCodec.NONE) {
+        if (!isPresentNonContpte(pte) || ptes[to] != PteCodec.NONE) {
             return false;
         }
         long shared = PteCodec.wrprotect(pte);
@@ -107,7 +107,7 @@ final class ForkRuns extends PteRuns {
             return false;
         }
         // This adds a reference and a mapping. It refuses a large folio, and a pinned page that fork must copy.
-        boolean pageIsShared = frames.duplicate(pfn);
+        boolean pageIsShared = frames.tryShareWithChild(pfn);
         if (!pageIsShared) {
             return false;
         }
@@ -143,7 +143,7 @@ final class ForkRuns extends PteRuns {
                 k.arch.copyPte(mm, child, Ids.vpn(va + i), shared);
             }
         }
-        tables.changedAll(to, PteCodec.NONE, firstPte, i);
+        tables.updatePteCounts(to, PteCodec.NONE, firstPte, i);
         return i;
     }
 }

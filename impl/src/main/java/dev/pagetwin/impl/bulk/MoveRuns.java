@@ -39,7 +39,7 @@ final class MoveRuns extends PteRuns {
         boolean anyPins = !k.mms.pins().isEmpty();
         long firstPte = ptes[from];
         boolean swapped = PteCodec.isSwap(firstPte);
-        if (!swapped && !isSimplePresent(firstPte)) {
+        if (!swapped && !isPresentNonContpte(firstPte)) {
             return 0;
         }
         boolean canCopyArray = !anyPins && moveHookIsNoOp && (swapped || frames.noneLarge());
@@ -51,8 +51,8 @@ final class MoveRuns extends PteRuns {
             }
         }
         // The code above has written the raw array. Bring the PTE counters up to date.
-        tables.changedAll(from, firstPte, PteCodec.NONE, i);
-        tables.changedAll(to, PteCodec.NONE, firstPte, i);
+        tables.updatePteCounts(from, firstPte, PteCodec.NONE, i);
+        tables.updatePteCounts(to, PteCodec.NONE, firstPte, i);
         return i;
     }
 
@@ -62,7 +62,7 @@ final class MoveRuns extends PteRuns {
                 ? swapRunLength(ptes, from, count, ptes[from])
                 : presentRunLength(ptes, from, count, PteCodec.mappingBits(ptes[from]));
         int movable = emptyRunLength(ptes, to, alike);
-        countBatched(FastLoop.MOVE, movable);
+        addToStatistics(FastLoop.MOVE, movable);
         System.arraycopy(ptes, from, ptes, to, movable);
         Arrays.fill(ptes, from, from + movable, PteCodec.NONE);
         return movable;
@@ -106,7 +106,7 @@ final class MoveRuns extends PteRuns {
         int to = tables.index(mm, destination);
         long pte = PteCodec.canonical(ptes[from]);
         boolean belongsToRun =
-                swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.order(PteCodec.pfn(pte)) == 0;
+                swapped ? PteCodec.isSwap(pte) : isPresentNonContpte(pte) && frames.order(PteCodec.pfn(pte)) == 0;
         if (!belongsToRun || ptes[to] != PteCodec.NONE) {
             return false;
         }

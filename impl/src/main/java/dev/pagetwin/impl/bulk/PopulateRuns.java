@@ -45,7 +45,7 @@ final class PopulateRuns extends PteRuns {
         boolean mte = VmaFlags.mte(vma);
         // The new PTE of every page, except for its PFN.
         long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
-        boolean canUseFastLoop = newPageHookOnlyInitsTags && setPteAtMostInitsTags();
+        boolean canUseFastLoop = newPageHookOnlyInitsTags && setPteHookAtMostInitsTags();
         // The fast loop skips the hooks, so it must zero the tags and set PG_mte_tagged in their place.
         boolean mustInitTags = mte && setPteInitsTags;
         int i = 0;
@@ -65,19 +65,19 @@ final class PopulateRuns extends PteRuns {
         }
         // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
         tables.widenPfnBounds(mm, page, i);
-        tables.changedAll(at, PteCodec.NONE, template, i);
+        tables.updatePteCounts(at, PteCodec.NONE, template, i);
         return i;
     }
 
     /** Runs the fast loop, and initialises the tags of its pages if asked to. Returns the number of pages. */
     private int runFastLoop(int at, int count, long template, @PfnNo int page, int value, boolean mustInitTags) {
-        long untaggedPage = FrameWord.mapped(/* exclusive= */ true, /* dirty= */ false, value);
-        long structPage = mustInitTags ? FrameWord.tagged(untaggedPage) : untaggedPage;
+        long untaggedPage = FrameWord.ofNewPage(/* exclusive= */ true, /* dirty= */ false, value);
+        long structPage = mustInitTags ? FrameWord.withTagFlags(untaggedPage) : untaggedPage;
         int populated = mapPages(ptes, at, count, template, frameWords, page, structPage);
         if (mustInitTags) {
-            frames.zeroTags(page, populated);
+            frames.zeroTagsUnreported(page, populated);
         }
-        countBatched(FastLoop.POPULATE, populated);
+        addToStatistics(FastLoop.POPULATE, populated);
         return populated;
     }
 

@@ -37,14 +37,14 @@ final class ProtectRuns extends PteRuns {
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
         // A fast loop skips the set_pte_at hook, so we must know that the hook does nothing but initialise tags.
-        boolean canUseFastLoop = setPteAtMostInitsTags();
+        boolean canUseFastLoop = setPteHookAtMostInitsTags();
         // In a private VMA, only a page with PageAnonExclusive may become writable. Others need copy-on-write.
         boolean needsExclusivePage = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
         // The attributes that were last seen, and the attributes to which mprotect changes them.
         long oldAttributes = PteCodec.NONE;
         long newAttributes = PteCodec.NONE;
         int i = 0;
-        while (i < count && isSimplePresent(ptes[at + i])) {
+        while (i < count && isPresentNonContpte(ptes[at + i])) {
             if (PteCodec.withoutPfn(ptes[at + i]) != oldAttributes) {
                 oldAttributes = PteCodec.withoutPfn(ptes[at + i]);
                 // Assume that the page may become writable. The fast loop checks that for each page, where necessary.
@@ -74,13 +74,13 @@ final class ProtectRuns extends PteRuns {
         if (!needsTaggedPage && !needsExclusivePage && frames.noneLarge()) {
             // The new PTE does not depend on the page, so the pages need not be read.
             int rewritten = rewriteAttributes(ptes, at, count, oldAttributes, newAttributes);
-            countBatched(FastLoop.PROTECT, rewritten);
+            addToStatistics(FastLoop.PROTECT, rewritten);
             return rewritten;
         }
-        long requiredFlags = FrameWord.requiredBits(needsTaggedPage, needsExclusivePage);
+        long requiredFlags = FrameWord.requiredFlags(needsTaggedPage, needsExclusivePage);
         int rewritten = rewriteAttributesCheckingPages(
                 ptes, at, count, oldAttributes, newAttributes, frameWords, requiredFlags);
-        countBatched(FastLoop.PROTECT_BY_PAGE, rewritten);
+        addToStatistics(FastLoop.PROTECT_BY_PAGE, rewritten);
         return rewritten;
     }
 
@@ -115,7 +115,7 @@ final class ProtectRuns extends PteRuns {
         for (int i = at; i < at + count; i++) {
             long pte = ptes[i];
             if (PteCodec.withoutPfn(pte) != oldAttributes
-                    || !FrameWord.hasRequiredBits(frameWords[PteCodec.pfn(pte)], requiredFlags)) {
+                    || !FrameWord.canChangeProtection(frameWords[PteCodec.pfn(pte)], requiredFlags)) {
                 return i - at;
             }
             ptes[i] = PteCodec.withPfnOf(newAttributes, pte);

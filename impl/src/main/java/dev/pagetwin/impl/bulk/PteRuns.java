@@ -68,7 +68,7 @@ abstract class PteRuns {
     }
 
     /** Adds {@code entries} to the statistic of PTEs that this fast loop has processed. */
-    final void countBatched(FastLoop loop, int entries) {
+    final void addToStatistics(FastLoop loop, int entries) {
         batchedPtes[loop.ordinal()] += entries;
     }
 
@@ -83,7 +83,7 @@ abstract class PteRuns {
     }
 
     /** Whether the PTE maps a page other than the zero page, and is not part of a contpte block. */
-    static boolean isSimplePresent(long pte) {
+    static boolean isPresentNonContpte(long pte) {
         return PteCodec.isPresent(pte) && !PteCodec.isCont(pte);
     }
 
@@ -104,7 +104,7 @@ abstract class PteRuns {
      * Whether the {@code set_pte_at} hook either does nothing, or only initialises tags. It can then be skipped for a
      * PTE without tag access, and for a page that is tagged already.
      */
-    boolean setPteAtMostInitsTags() {
+    boolean setPteHookAtMostInitsTags() {
         return !setPteHasEffect || setPteInitsTags;
     }
 }

@@ -72,7 +72,7 @@ final class SinglePageSwapIn extends PteRuns {
         }
         ptes[at] = pte;
         tables.widenPfnBounds(mm, pfn, /* count= */ 1);
-        tables.changedAll(at, oldPte, pte, /* count= */ 1);
+        tables.updatePteCounts(at, oldPte, pte, /* count= */ 1);
         if (fault) {
             k.arch.doSwapPage(mm, va, pte, slot, pfn);
         }

@@ -38,7 +38,7 @@ final class SinglePageSwapOut extends PteRuns {
     boolean permitsReclaim(int mm) {
         // The lock is held by a THP collapse, and by an mprotect that has found a page untagged or is clearing its
         // tags.
-        return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm) && !k.calls.sawUntagged(mm);
+        return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.isClearingTags(mm) && !k.calls.sawUntagged(mm);
     }
 
     /**
@@ -48,8 +48,8 @@ final class SinglePageSwapOut extends PteRuns {
     boolean swapOut(int mm, @VpnNo int va, @SlotNo int slot) {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        boolean eligible = isSimplePresent(pte)
-                && frames.isPrivate(pfn)
+        boolean eligible = isPresentNonContpte(pte)
+                && frames.isEasyToSwapOut(pfn)
                 && !VmaFlags.locked(k.mms.vma(mm, va))
                 && canAllocateSlot(slot);
         if (!eligible) {
@@ -74,7 +74,7 @@ final class SinglePageSwapOut extends PteRuns {
 
     private void replacePte(int at, long oldPte, long newPte) {
         ptes[at] = newPte;
-        tables.changedAll(at, oldPte, newPte, /* count= */ 1);
+        tables.updatePteCounts(at, oldPte, newPte, /* count= */ 1);
     }
 
     /**
@@ -90,7 +90,7 @@ final class SinglePageSwapOut extends PteRuns {
             zap.free(pfn);
         } else {
             // Drop the old PTE's mapping and reference.
-            frames.drop(pfn, /* dirty= */ true);
+            frames.dropMappingAndReference(pfn, /* dirty= */ true);
             k.release.addToSwapCache(pfn, slot);
         }
     }
@@ -113,7 +113,7 @@ final class SinglePageSwapOut extends PteRuns {
         }
         k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
         // Drop the mapping and its reference.
-        frames.drop(pfn, /* dirty= */ false);
+        frames.dropMappingAndReference(pfn, /* dirty= */ false);
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean readyToWrite = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
         if (readyToWrite) {

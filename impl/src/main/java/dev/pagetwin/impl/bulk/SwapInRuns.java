@@ -56,7 +56,7 @@ final class SwapInRuns extends PteRuns {
      */
     int swapInRun(int mm, @VpnNo int va, int max, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        boolean canBatch = canSkipOtherHooks && setPteAtMostInitsTags() && maySwapIn(mm, vma, fault);
+        boolean canBatch = canSkipOtherHooks && setPteHookAtMostInitsTags() && maySwapIn(mm, vma, fault);
         frameCursor = firstFrame;
         if (!canBatch) {
             return 0;
@@ -83,7 +83,7 @@ final class SwapInRuns extends PteRuns {
             if (swappedIn > 0) {
                 // Leave the cursor at the last frame that was used.
                 frameCursor = Ids.pfn(frameCursor + swappedIn - 1);
-                countBatched(FastLoop.SWAP_IN, swappedIn);
+                addToStatistics(FastLoop.SWAP_IN, swappedIn);
                 done += swappedIn;
             } else {
                 long pte = PteCodec.withPfn(template, frameCursor);
@@ -99,7 +99,7 @@ final class SwapInRuns extends PteRuns {
         // The cursor lies past the end of memory if no free frame was left.
         int framesExamined = Math.min(frameCursor + 1, frameWords.length) - firstFrame;
         tables.widenPfnBounds(mm, firstFrame, framesExamined);
-        tables.changedAll(at, firstEntry, template, done);
+        tables.updatePteCounts(at, firstEntry, template, done);
         return done;
     }
 
@@ -176,7 +176,7 @@ final class SwapInRuns extends PteRuns {
                 return i;
             }
             // The page is dirty, since its slot is freed and no copy in swap remains.
-            frameWords[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
+            frameWords[frame + i] = FrameWord.ofNewPage(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
             // The template has PFN 0, so advancing it sets the PFN.
             ptes[at + i] = PteCodec.advance(template, frame + i);
             // swapInRun() updates the counters of free slots afterwards.
@@ -195,7 +195,7 @@ final class SwapInRuns extends PteRuns {
             return false;
         }
         boolean exclusive = PteCodec.swapExclusive(ptes[at]);
-        frameWords[frameCursor] = FrameWord.mapped(exclusive, /* dirty= */ true, swap.data(slot));
+        frameWords[frameCursor] = FrameWord.ofNewPage(exclusive, /* dirty= */ true, swap.data(slot));
         k.arch.swapRestore(slot, frameCursor);
         if (needsTagInit && !FrameWord.isTagged(frameWords[frameCursor])) {
             // No tags were restored, so this hook initialises them.

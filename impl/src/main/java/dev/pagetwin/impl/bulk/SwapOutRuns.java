@@ -49,7 +49,7 @@ final class SwapOutRuns extends PteRuns {
         byte vma = k.mms.vma(mm, va);
         // These conditions cannot change during the run, so they are tested only once.
         boolean canBatch = canSkipHooks
-                && frames.wordsHoldAllState()
+                && frames.noPinsOrMigrations()
                 && !VmaFlags.locked(vma)
                 && singlePage.permitsReclaim(mm)
                 && singlePage.canAllocateSlot(slot);
@@ -68,7 +68,7 @@ final class SwapOutRuns extends PteRuns {
         while (i < count) {
             int swappedOut = swapOutUntagged(ptes, at + i, count - i, frameWords, swap, Ids.slot(slot + i));
             swap.accountForAllocated(device, swappedOut);
-            countBatched(FastLoop.SWAP_OUT, swappedOut);
+            addToStatistics(FastLoop.SWAP_OUT, swappedOut);
             i += swappedOut;
             boolean swappedOutAnother = i < count && swapOutOne(at + i, Ids.slot(slot + i));
             if (!swappedOutAnother) {
@@ -77,7 +77,7 @@ final class SwapOutRuns extends PteRuns {
             i++;
         }
         // The loop has written the raw array. Bring the PTE counters up to date.
-        tables.changedAll(at, firstPte, swap.entry(slot, /* exclusive= */ false), i);
+        tables.updatePteCounts(at, firstPte, swap.entry(slot, /* exclusive= */ false), i);
         return i;
     }
 
@@ -90,12 +90,12 @@ final class SwapOutRuns extends PteRuns {
         long entry = swap.entry(slot, /* exclusive= */ false);
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];
-            if (!isSimplePresent(pte)) {
+            if (!isPresentNonContpte(pte)) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
             long structPage = frameWords[pfn];
-            boolean needsNoHook = FrameWord.isPrivate(structPage) && !FrameWord.isTagged(structPage);
+            boolean needsNoHook = FrameWord.isEasyToSwapOut(structPage) && !FrameWord.isTagged(structPage);
             if (!needsNoHook || !swap.isFree(Ids.slot(slot + i))) {
                 return i;
             }
@@ -111,7 +111,7 @@ final class SwapOutRuns extends PteRuns {
     /** Swaps out one page that may have tags. Returns false, changing nothing, if the page or slot is not eligible. */
     private boolean swapOutOne(int at, @SlotNo int slot) {
         long pte = ptes[at];
-        if (!isSimplePresent(pte) || !frames.isPrivate(PteCodec.pfn(pte)) || !swap.isFree(slot)) {
+        if (!isPresentNonContpte(pte) || !frames.isEasyToSwapOut(PteCodec.pfn(pte)) || !swap.isFree(slot)) {
             return false;
         }
         @PfnNo int pfn = PteCodec.pfn(pte);

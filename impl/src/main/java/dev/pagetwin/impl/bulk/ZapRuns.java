@@ -50,12 +50,12 @@ final class ZapRuns extends PteRuns {
         long firstPte = ptes[at];
         boolean swapped = PteCodec.isSwap(firstPte);
         // The fast loop reads only frameWords, which shows neither pins nor migration destinations.
-        boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.wordsHoldAllState();
+        boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.noPinsOrMigrations();
         int i = 0;
         while (i < count) {
-            if (canUseFastLoop && isSimplePresent(ptes[at + i])) {
+            if (canUseFastLoop && isPresentNonContpte(ptes[at + i])) {
                 int zapped = zapPresentRun(ptes, at + i, count - i, frameWords, /* freesPages= */ freeClearsFlags);
-                countBatched(FastLoop.ZAP, zapped);
+                addToStatistics(FastLoop.ZAP, zapped);
                 i += zapped;
             }
             boolean zappedAnother = i < count && zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins);
@@ -65,7 +65,7 @@ final class ZapRuns extends PteRuns {
             i++;
         }
         // The loop has written the raw array. Bring the PTE counters up to date.
-        tables.changedAll(at, firstPte, PteCodec.NONE, i);
+        tables.updatePteCounts(at, firstPte, PteCodec.NONE, i);
         return i;
     }
 
@@ -84,12 +84,12 @@ final class ZapRuns extends PteRuns {
             }
             int pfn = PteCodec.pfn(pte);
             long structPage = frameWords[pfn];
-            if (freesPages && FrameWord.isSole(structPage)) {
+            if (freesPages && FrameWord.isMappedOnce(structPage)) {
                 // This was the only mapping, so the page is freed.
                 frameWords[pfn] = FrameWord.UNUSED;
-            } else if (FrameWord.isShared(structPage) && !isShmemPage(pfn)) {
+            } else if (FrameWord.isMappedSeveralTimes(structPage) && !isShmemPage(pfn)) {
                 // Other mappings remain. Drop one reference and one mapping.
-                frameWords[pfn] = FrameWord.unshared(structPage);
+                frameWords[pfn] = FrameWord.afterUnmapping(structPage);
             } else {
                 return i;
             }
@@ -112,7 +112,7 @@ final class ZapRuns extends PteRuns {
     private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean anyPins) {
         long pte = PteCodec.canonical(ptes[at]);
         boolean belongsToRun =
-                swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.isSmallAndUncached(PteCodec.pfn(pte));
+                swapped ? PteCodec.isSwap(pte) : isPresentNonContpte(pte) && frames.isSmallAndUncached(PteCodec.pfn(pte));
         if (!belongsToRun) {
             return false;
         }
@@ -130,7 +130,7 @@ final class ZapRuns extends PteRuns {
             @PfnNo int pfn = PteCodec.pfn(pte);
             // A shmem page stays in the page cache, so it must inherit the PTE's dirty bit.
             boolean keepsDirty = PteCodec.isDirty(pte) && k.cache.holds(pfn);
-            boolean wasLastReference = frames.drop(pfn, keepsDirty);
+            boolean wasLastReference = frames.dropMappingAndReference(pfn, keepsDirty);
             if (wasLastReference) {
                 free(pfn);
             }

@@ -384,7 +384,7 @@ public final class AddressSpaces {
 
     /** The address of the first non-empty PTE from {@code first} to {@code last}, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
-        return firstOfKinds(mm, first, last, PteCounts.ALL);
+        return firstOfKinds(mm, first, last, PteCounts.NON_EMPTY_MASK);
     }
 
     /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */

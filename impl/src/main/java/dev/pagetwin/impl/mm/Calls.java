@@ -14,7 +14,7 @@ import dev.pagetwin.spec.id.ZapReason;
  * without interruption. Between its steps, the call keeps its local variables here. {@code mm} is the number of an
  * address space, and addresses are page numbers.
  *
- * <p>For example, {@link #fork} records the child and the next PTE to copy. Each later step of the fork reads them with
+ * <p>For example, {@link #recordFork} records the child and the next PTE to copy. Each later step of the fork reads them with
  * {@link #child} and {@link #va}, copies that PTE, and records the address of the following PTE. After the last PTE, it
  * calls {@link #end} instead.
  *
@@ -160,7 +160,7 @@ public final class Calls {
     // ---- zap: munmap, exit or MADV_DONTNEED clears the PTEs of a range
 
     /** Records a zap that has yet to clear the populated PTEs from {@code first} to {@code lastVa}. */
-    public void zap(int mm, @VpnNo int first, @VpnNo int lastVa, ZapReason why) {
+    public void recordZap(int mm, @VpnNo int first, @VpnNo int lastVa, ZapReason why) {
         begin(mm, CallKind.ZAPPING, first);
         lastOrNext[mm] = lastVa;
         reason[mm] = (byte) why.ordinal();
@@ -174,7 +174,7 @@ public final class Calls {
     // ---- fork
 
     /** Records a fork that has yet to copy the populated PTEs from {@code next} on to the child. */
-    public void fork(int mm, int childMm, @VpnNo int next) {
+    public void recordFork(int mm, int childMm, @VpnNo int next) {
         begin(mm, CallKind.FORKING, next);
         child[mm] = childMm;
     }
@@ -190,7 +190,7 @@ public final class Calls {
      * Records an mprotect with PTEs {@code next} to {@code lastVa} remaining. If {@code clearing}, it is clearing the
      * tags at {@code next}.
      */
-    public void protect(int mm, @VpnNo int next, @VpnNo int lastVa, boolean clearing) {
+    public void recordMprotect(int mm, @VpnNo int next, @VpnNo int lastVa, boolean clearing) {
         begin(mm, CallKind.PROTECTING, next);
         lastOrNext[mm] = lastVa;
         flag[mm] = clearing ? CLEARING_TAGS : 0;
@@ -202,7 +202,7 @@ public final class Calls {
     }
 
     /** Whether an mprotect is clearing tags under the page table lock. */
-    public boolean clearing(int mm) {
+    public boolean isClearingTags(int mm) {
         return is(mm, CallKind.PROTECTING) && flag[mm] == CLEARING_TAGS;
     }
 
@@ -220,7 +220,7 @@ public final class Calls {
      *     the truncated tail, which is the part of the old range beyond the new size
      * @param rollingBack whether the call has failed, and is moving the PTEs back
      */
-    public void move(
+    public void recordMremap(
             int mm,
             @VpnNo int at,
             int pages,
@@ -237,22 +237,22 @@ public final class Calls {
     }
 
     /** The next PTE that mremap moves, or {@link Ids#NO_VPN} while it unmaps the destination and truncated tail. */
-    public @VpnNo int next(int mm) {
+    public @VpnNo int mremapNext(int mm) {
         return lastOrNext[mm];
     }
 
     /** The destination of mremap. */
-    public @VpnNo int to(int mm) {
+    public @VpnNo int mremapDestination(int mm) {
         return to[mm];
     }
 
     /** The old length of mremap, in pages. */
-    public int len(int mm) {
+    public int mremapOldLength(int mm) {
         return lenOrTries[mm];
     }
 
     /** The new length of mremap, in pages. */
-    public int size(int mm) {
+    public int mremapNewLength(int mm) {
         return size[mm];
     }
 
@@ -269,7 +269,7 @@ public final class Calls {
      *
      * @param unshare whether the fault only makes the page exclusive ({@code FAULT_FLAG_UNSHARE}), without a write
      */
-    public void copy(int mm, @VpnNo int at, @PfnNo int original, @PfnNo int copy, boolean unshare) {
+    public void recordCowFault(int mm, @VpnNo int at, @PfnNo int original, @PfnNo int copy, boolean unshare) {
         begin(mm, CallKind.COPYING, at);
         sourceOrBlock[mm] = original;
         page[mm] = copy;
@@ -277,12 +277,12 @@ public final class Calls {
     }
 
     /** The source page of a COW fault. */
-    public @PfnNo int from(int mm) {
+    public @PfnNo int cowSource(int mm) {
         return sourceOrBlock[mm];
     }
 
     /** Whether a COW fault has {@code FAULT_FLAG_UNSHARE}. */
-    public boolean unshare(int mm) {
+    public boolean isUnshareFault(int mm) {
         return is(mm, CallKind.COPYING) && flag[mm] != 0;
     }
 
@@ -294,7 +294,7 @@ public final class Calls {
      * @param held the page on which the fault has a reference, or {@link Ids#NO_PFN} if it has no page yet
      * @param bypass whether the page was read without adding it to the swap cache
      */
-    public void swapIn(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held, boolean bypass) {
+    public void recordSwapIn(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held, boolean bypass) {
         begin(mm, CallKind.SWAPPING_IN, at);
         slot[mm] = swapSlot;
         page[mm] = held;
@@ -305,7 +305,7 @@ public final class Calls {
      * Records the last phase of a fault on a swap entry: the slot is freed, and the PTE for {@code held} is not set
      * yet.
      */
-    public void install(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held) {
+    public void recordPteInstall(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held) {
         begin(mm, CallKind.INSTALLING, at);
         slot[mm] = swapSlot;
         page[mm] = held;
@@ -317,7 +317,7 @@ public final class Calls {
     }
 
     /** Whether a swap-in bypassed the swap cache. */
-    public boolean bypass(int mm) {
+    public boolean bypassedSwapCache(int mm) {
         return is(mm, CallKind.SWAPPING_IN) && flag[mm] != 0;
     }
 
@@ -329,7 +329,7 @@ public final class Calls {
      * @param folio the new huge folio
      * @param copied whether the pages have been copied into that folio
      */
-    public void collapse(int mm, @VpnNo int first, @VpnNo int lastVa, @PfnNo int folio, boolean copied) {
+    public void recordCollapse(int mm, @VpnNo int first, @VpnNo int lastVa, @PfnNo int folio, boolean copied) {
         begin(mm, CallKind.COLLAPSING, first);
         lastOrNext[mm] = lastVa;
         page[mm] = folio;
@@ -348,7 +348,7 @@ public final class Calls {
      *
      * @param held the page that is written, on which the call has a reference
      */
-    public void poke(int mm, @PfnNo int held) {
+    public void recordTagPoke(int mm, @PfnNo int held) {
         begin(mm, CallKind.POKING, UNUSED_VPN);
         page[mm] = held;
     }
@@ -363,7 +363,7 @@ public final class Calls {
      * @param block the first PFN of the first block to reserve
      * @param allocating whether the fault has just allocated the folio, which is thus not mapped yet
      */
-    public void reserve(int mm, @VpnNo int at, @PfnNo int held, @PfnNo int block, boolean allocating) {
+    public void recordReservation(int mm, @VpnNo int at, @PfnNo int held, @PfnNo int block, boolean allocating) {
         begin(mm, CallKind.RESERVING, at);
         page[mm] = held;
         sourceOrBlock[mm] = block;
@@ -374,7 +374,7 @@ public final class Calls {
      * Records the block that a tag storage reservation works on next, and how many attempts to reserve that block have
      * failed.
      */
-    public void reserveNext(int mm, @PfnNo int block, int tries) {
+    public void recordNextBlock(int mm, @PfnNo int block, int tries) {
         sourceOrBlock[mm] = block;
         lenOrTries[mm] = tries;
     }
@@ -385,12 +385,12 @@ public final class Calls {
     }
 
     /** The first PFN of the tag storage block being reserved. */
-    public @PfnNo int block(int mm) {
+    public @PfnNo int blockToReserve(int mm) {
         return sourceOrBlock[mm];
     }
 
     /** The number of failed attempts to reserve the tag storage block. */
-    public int tries(int mm) {
+    public int failedAttempts(int mm) {
         return lenOrTries[mm];
     }
 
@@ -435,7 +435,7 @@ public final class Calls {
     /** Whether a call in progress holds the page table lock of this PTE. */
     public boolean pteLocked(int mm, @VpnNo int at) {
         boolean collapsing = is(mm, CallKind.COLLAPSING) && at >= va[mm] && at <= lastOrNext[mm];
-        boolean initialisingTags = (clearing(mm) || sawUntagged(mm)) && va[mm] == at;
+        boolean initialisingTags = (isClearingTags(mm) || sawUntagged(mm)) && va[mm] == at;
         return collapsing || initialisingTags;
     }
 

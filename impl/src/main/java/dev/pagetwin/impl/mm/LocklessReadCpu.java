@@ -42,7 +42,7 @@ final class LocklessReadCpu extends OtherCpu {
 
     LocklessReadCpu(PageTables tables, int mm, @VpnNo int va, boolean countsWrites, int number) {
         super(tables, mm, va, countsWrites, number);
-        this.contPtes = tables.block();
+        this.contPtes = tables.ptesPerContBlock();
     }
 
     @Override

@@ -38,7 +38,7 @@ public class PageTables extends RawPageTables {
     }
 
     /** {@code CONT_PTES}: the number of PTEs in a contpte block. */
-    protected final int block() {
+    protected final int ptesPerContBlock() {
         return contPtes;
     }
 
@@ -60,14 +60,14 @@ public class PageTables extends RawPageTables {
 
     /** {@code ptep_get_lockless}. */
     public long getLockless(int mm, @VpnNo int va) {
-        return word(mm, va);
+        return readRaw(mm, va);
     }
 
     /** {@code set_pte_at}, including the caller's clear and flush of any old PTE. */
     public void set(int mm, @VpnNo int va, long pte) {
-        breakFor(mm, va, pte);
+        breakBeforeMake(mm, va, pte);
         write(mm, va, pte);
-        flushed(mm, va, /* count= */ 1);
+        reportFlush(mm, va, /* count= */ 1);
     }
 
     /**
@@ -75,12 +75,12 @@ public class PageTables extends RawPageTables {
      * a valid PTE for another page. In that case, this method clears the old PTE and flushes it from the TLB ({@code
      * ptep_clear_flush}).
      */
-    protected final void breakFor(int mm, int va, long next) {
-        long oldValue = word(mm, va);
+    protected final void breakBeforeMake(int mm, int va, long next) {
+        long oldValue = readRaw(mm, va);
         boolean areBothValid = PteCodec.isValid(oldValue) && PteCodec.isValid(next);
         if (areBothValid && !PteCodec.isSamePage(oldValue, next)) {
             write(mm, va, PteCodec.NONE);
-            flushed(mm, va, /* count= */ 1);
+            reportFlush(mm, va, /* count= */ 1);
         }
     }
 
@@ -95,7 +95,7 @@ public class PageTables extends RawPageTables {
     /** {@code ptep_clear_flush}: clears a PTE of any kind, and returns it with the flags that it had at that moment. */
     public long getAndClear(int mm, @VpnNo int va) {
         long pte = exchange(mm, va, PteCodec.NONE);
-        flushed(mm, va, /* count= */ 1);
+        reportFlush(mm, va, /* count= */ 1);
         // A PTE can encode "dirty" in several ways. canonical() picks one, so that equivalent PTEs are equal.
         return PteCodec.canonical(pte);
     }
@@ -108,7 +108,7 @@ public class PageTables extends RawPageTables {
             // withFlagsOf() adds the young and dirty bits of its second argument to the first.
             pte = PteCodec.withFlagsOf(pte, clearedPte);
         }
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
         return PteCodec.canonical(pte);
     }
 
@@ -119,7 +119,7 @@ public class PageTables extends RawPageTables {
         for (int i = va; i < va + count; i++) {
             update(mm, i, PteCodec::wrprotect);
         }
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     /**
@@ -128,7 +128,7 @@ public class PageTables extends RawPageTables {
      */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         update(mm, va, oldValue -> PteCodec.withFlagsOf(pte, oldValue));
-        flushed(mm, va, /* count= */ 1);
+        reportFlush(mm, va, /* count= */ 1);
     }
 
     /**
@@ -162,16 +162,16 @@ public class PageTables extends RawPageTables {
         for (int i = va; i < va + count; i++) {
             clearFlags(mm, i, flags);
         }
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     /** Clears flags in one PTE with a {@code cmpxchg} loop. */
     protected void clearFlags(int mm, int va, int flags) {
-        update(mm, va, oldValue -> cleared(oldValue, flags));
+        update(mm, va, oldValue -> withFlagsCleared(oldValue, flags));
     }
 
     /** The PTE with {@code flags} cleared. */
-    protected final long cleared(long word, int flags) {
+    protected final long withFlagsCleared(long word, int flags) {
         long pte = hasFlag(flags, DIRTY) ? PteCodec.clean(word) : word;
         return hasFlag(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
     }
@@ -194,7 +194,7 @@ public class PageTables extends RawPageTables {
     /** {@code ptep_clear_flush_young}. */
     protected void clearFlushYoung(int mm, @VpnNo int va) {
         update(mm, va, PteCodec::mkOld);
-        flushed(mm, va, /* count= */ 1);
+        reportFlush(mm, va, /* count= */ 1);
     }
 
     // ---- what hardware does on an access

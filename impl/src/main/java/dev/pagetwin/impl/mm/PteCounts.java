@@ -28,7 +28,7 @@ final class PteCounts {
 
     static final int SWAP_MASK = 1 << SWAP;
     static final int MIGRATION_MASK = 1 << MIGRATION;
-    static final int ALL = MAPPED_MASK | SWAP_MASK | MIGRATION_MASK;
+    static final int NON_EMPTY_MASK = MAPPED_MASK | SWAP_MASK | MIGRATION_MASK;
 
     /** log2 of the PTEs per block. */
     static final int BLOCK_SHIFT = 9;

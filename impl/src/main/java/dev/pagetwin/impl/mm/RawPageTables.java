@@ -116,7 +116,7 @@ public abstract class RawPageTables {
     // ---- reading and writing one PTE
 
     /** {@code __ptep_get}: reads a raw PTE. A racing CPU may act just before. */
-    protected final long word(int mm, int va) {
+    protected final long readRaw(int mm, int va) {
         if (otherCpu != null) {
             otherCpu.beforeRead(mm, va);
         }
@@ -152,7 +152,7 @@ public abstract class RawPageTables {
     protected final void update(int mm, int va, LongUnaryOperator change) {
         long oldValue;
         do {
-            oldValue = word(mm, va);
+            oldValue = readRaw(mm, va);
         } while (compareAndExchange(mm, va, oldValue, change.applyAsLong(oldValue)) != oldValue);
     }
 
@@ -204,7 +204,7 @@ public abstract class RawPageTables {
         if (listener != null) {
             listener.pmdWritten(mm, va, oldValue, pmd);
         }
-        flushed(mm, va, pages);
+        reportFlush(mm, va, pages);
     }
 
     /** Clears all page tables of an address space. */
@@ -213,30 +213,30 @@ public abstract class RawPageTables {
         highestPfn[mm] = EMPTY_HIGHEST_PFN;
         // Jump from one non-empty PTE to the next.
         int last = at(mm, vas - 1);
-        int index = firstOfKinds(at(mm, 0), last, PteCounts.ALL);
+        int index = firstOfKinds(at(mm, 0), last, PteCounts.NON_EMPTY_MASK);
         while (index <= last) {
             counts.changed(index, words[index], PteCodec.NONE);
             words[index] = PteCodec.NONE;
-            index = firstOfKinds(index, last, PteCounts.ALL);
+            index = firstOfKinds(index, last, PteCounts.NON_EMPTY_MASK);
         }
     }
 
     // ---- TLB flushes
 
     /** Reports a flush of the TLB of this CPU only, for {@code count} pages. */
-    protected final void flushedLocally(int mm, int va, int count) {
+    protected final void reportLocalFlush(int mm, int va, int count) {
         if (listener != null) {
             listener.flushedLocally(mm, Ids.vpn(va), Ids.vpn(va + count - 1));
         }
     }
 
     /** Reports a completed TLB flush of {@code count} pages, on all CPUs and devices. */
-    protected final void flushed(int mm, int va, int count) {
-        flushed(mm, va, count, /* devices= */ true);
+    protected final void reportFlush(int mm, int va, int count) {
+        reportFlush(mm, va, count, /* devices= */ true);
     }
 
     /** Reports a TLB flush on all CPUs and, if {@code devices}, on devices ({@code arch_invalidate_secondary_tlbs}). */
-    protected final void flushed(int mm, int va, int count, boolean devices) {
+    protected final void reportFlush(int mm, int va, int count, boolean devices) {
         if (listener != null) {
             listener.flushed(mm, Ids.vpn(va), Ids.vpn(va + count - 1), devices);
         }
@@ -286,7 +286,7 @@ public abstract class RawPageTables {
      * Searches {@link #words} from the index {@code from} to the index {@code last} for a PTE of a wanted kind. Returns
      * its index, or {@code last + 1} if there is none.
      *
-     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#ALL} means any non-empty
+     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#NON_EMPTY_MASK} means any non-empty
      *     PTE
      */
     final int firstOfKinds(int from, int last, int kinds) {
@@ -314,7 +314,7 @@ public abstract class RawPageTables {
      * @param oldValue any PTE of the kind that they had before
      * @param newValue any PTE of the kind that they have now
      */
-    public final void changedAll(int index, long oldValue, long newValue, int count) {
+    public final void updatePteCounts(int index, long oldValue, long newValue, int count) {
         counts.changeKind(index, PteCounts.kind(oldValue), PteCounts.kind(newValue), count);
     }
 

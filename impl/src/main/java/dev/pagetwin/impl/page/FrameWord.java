@@ -52,7 +52,7 @@ public final class FrameWord {
     /** The fields that are all 0 for an order-0 page outside the swap cache. */
     private static final long LARGE_OR_CACHED = FrameWords.ORDER | FrameWords.SLOT;
 
-    /** The fields that {@link #isPrivate} tests: both counts must be 1, and the other fields 0. */
+    /** The fields that {@link #isEasyToSwapOut} tests: both counts must be 1, and the other fields 0. */
     private static final long PRIVATE_MASK =
             LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
 
@@ -66,17 +66,17 @@ public final class FrameWord {
      * @param tagged whether it needs {@code PG_mte_tagged}, because the PTE gives access to its memory tags
      * @param exclusive whether it needs {@code PageAnonExclusive}, because the PTE is private and writable
      */
-    public static long requiredBits(boolean tagged, boolean exclusive) {
+    public static long requiredFlags(boolean tagged, boolean exclusive) {
         return (tagged ? MTE_TAGGED : 0) | (exclusive ? ANON_EXCLUSIVE : 0);
     }
 
     /** Whether mprotect can simply rewrite the page's PTE: the page has order 0, and the required flags. */
-    public static boolean hasRequiredBits(long word, long requiredFlags) {
+    public static boolean canChangeProtection(long word, long requiredFlags) {
         return matches(word, /* mustBeSet= */ requiredFlags, /* mustBeClear= */ FrameWords.ORDER);
     }
 
     /**
-     * Whether fork can share the page by simply applying {@link #shared}: the page has order 0 and the required flags,
+     * Whether fork can share the page by simply applying {@link #afterSharing}: the page has order 0 and the required flags,
      * and both counts are below 128.
      */
     public static boolean canShare(long word, long requiredFlags) {
@@ -88,40 +88,40 @@ public final class FrameWord {
     }
 
     /** Adds a reference and a mapping, and clears {@code PageAnonExclusive}. */
-    public static long shared(long word) {
+    public static long afterSharing(long word) {
         return (word & ~(long) ANON_EXCLUSIVE) + ONE_OF_EACH_COUNT;
     }
 
     // ---- unmapping
 
     /** Whether the page is order-0, outside the swap cache, and referenced only by one PTE. */
-    public static boolean isSole(long word) {
+    public static boolean isMappedOnce(long word) {
         // The order and slot fields must be 0, and both counts must be 1.
         return (word & (LARGE_OR_CACHED | FrameWords.COUNTS)) == ONE_OF_EACH_COUNT;
     }
 
     /** Whether the page is order-0, outside the swap cache, and mapped several times, with both counts below 128. */
-    public static boolean isShared(long word) {
+    public static boolean isMappedSeveralTimes(long word) {
         return (word & (LARGE_OR_CACHED | COUNT_TOP_BITS)) == 0
                 && (word & SEVERAL_REFERENCES) != 0
                 && (word & SEVERAL_MAPPINGS) != 0;
     }
 
     /** Drops a reference and a mapping of a shared anonymous page. */
-    public static long unshared(long word) {
+    public static long afterUnmapping(long word) {
         return word - ONE_OF_EACH_COUNT;
     }
 
     // ---- new pages
 
     /** The word of a new page that one PTE maps. {@code data}, 0 to 15, stands for the page's whole content. */
-    public static long mapped(boolean exclusive, boolean dirty, int data) {
+    public static long ofNewPage(boolean exclusive, boolean dirty, int data) {
         long flags = ALLOCATED | (exclusive ? ANON_EXCLUSIVE : 0) | (dirty ? DIRTY : 0);
         return flags | ONE_OF_EACH_COUNT | (long) data << FrameWords.DATA_SHIFT;
     }
 
     /** Sets {@code PG_mte_tagged} and {@code PG_mte_lock}. */
-    public static long tagged(long word) {
+    public static long withTagFlags(long word) {
         return word | MTE_BITS;
     }
 
@@ -138,11 +138,11 @@ public final class FrameWord {
     // ---- swap-out
 
     /**
-     * Whether the page is a simple case for swap-out. As for {@link #isSole}, it has order 0, is outside the swap
+     * Whether the page is a simple case for swap-out. As for {@link #isMappedOnce}, it has order 0, is outside the swap
      * cache, and is referenced only by one PTE. In addition, it is not locked, lazyfree, under writeback or migrated
      * away.
      */
-    public static boolean isPrivate(long word) {
+    public static boolean isEasyToSwapOut(long word) {
         return (word & PRIVATE_MASK) == ONE_OF_EACH_COUNT;
     }
 

@@ -157,7 +157,7 @@ final class FrameWords {
     }
 
     /** Adds to a count and returns the new value. */
-    int add(int pfn, int countShift, int delta) {
+    int addToCount(int pfn, int countShift, int delta) {
         int field = countField(words[pfn], countShift);
         int sum = field + delta;
         boolean sumFitsInField = sum >= 0 && sum < OVERFLOWED;
@@ -172,13 +172,13 @@ final class FrameWords {
     }
 
     /** Whether both counts can be incremented without using the overflow maps. */
-    static boolean countsFitInline(long word) {
+    static boolean canIncrementCounts(long word) {
         return countField(word, REFCOUNT_SHIFT) < OVERFLOWED - 1 && countField(word, MAPCOUNT_SHIFT) < OVERFLOWED - 1;
     }
 
     /** Clears all bits outside {@code kept}, which must exclude both counts. */
     void keepOnly(int pfn, long kept) {
-        if (!countsFitInline(words[pfn])) {
+        if (!canIncrementCounts(words[pfn])) {
             // A count may be in an overflow map. Setting it to 0 removes it from there.
             setCount(pfn, REFCOUNT_SHIFT, 0);
             setCount(pfn, MAPCOUNT_SHIFT, 0);

@@ -487,12 +487,12 @@ public final class Frames {
     }
 
     /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
-    public boolean wordsHoldAllState() {
+    public boolean noPinsOrMigrations() {
         return pincount.isAllDefault() && migrationTo.isAllDefault();
     }
 
     /** Zeroes the tags of {@code count} newly allocated frames, without telling the listener. */
-    public void zeroTags(@PfnNo int first, int count) {
+    public void zeroTagsUnreported(@PfnNo int first, int count) {
         for (int i = first; i < first + count; i++) {
             tags.zero(Ids.pfn(i));
         }
@@ -503,7 +503,7 @@ public final class Frames {
      * Returns false and changes nothing in two cases, which the caller must handle: the folio is large, or the page is
      * exclusive and pinned, so that fork must copy it.
      */
-    public boolean duplicate(@PfnNo int pfn) {
+    public boolean tryShareWithChild(@PfnNo int pfn) {
         long word = words[pfn];
         boolean isLarge = (word & FrameWords.ORDER) != 0;
         boolean isExclusive = (word & FrameWord.ANON_EXCLUSIVE) != 0;
@@ -511,7 +511,7 @@ public final class Frames {
             return false;
         }
         words[pfn] = word & ~(long) FrameWord.ANON_EXCLUSIVE;
-        if (FrameWords.countsFitInline(word)) {
+        if (FrameWords.canIncrementCounts(word)) {
             // Neither count will overflow its bit field, so one addition increments both counts.
             words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
         } else {
@@ -530,8 +530,8 @@ public final class Frames {
      * Whether the page is a simple case for swap-out: it has order 0, is outside the swap cache, and is referenced only
      * by one PTE. It must not be locked, pinned, lazyfree, under writeback or migrated away.
      */
-    public boolean isPrivate(@PfnNo int pfn) {
-        return FrameWord.isPrivate(words[pfn]) && pincount.get(pfn) == 0;
+    public boolean isEasyToSwapOut(@PfnNo int pfn) {
+        return FrameWord.isEasyToSwapOut(words[pfn]) && pincount.get(pfn) == 0;
     }
 
     /**
@@ -539,7 +539,7 @@ public final class Frames {
      *
      * @param dirty whether the removed PTE was dirty, which makes the page dirty
      */
-    public boolean drop(@PfnNo int pfn, boolean dirty) {
+    public boolean dropMappingAndReference(@PfnNo int pfn, boolean dirty) {
         boolean wasLastMapping = addToMapcount(pfn, -1) == 0;
         // A page that nobody maps is no longer exclusive to a process.
         long word = wasLastMapping ? words[pfn] & ~(long) FrameWord.ANON_EXCLUSIVE : words[pfn];
@@ -551,12 +551,12 @@ public final class Frames {
 
     /** Changes the refcount of exactly this frame, which should be a head page. Returns the new refcount. */
     private int addToRefcount(int pfn, int delta) {
-        return structPages.add(pfn, FrameWords.REFCOUNT_SHIFT, delta);
+        return structPages.addToCount(pfn, FrameWords.REFCOUNT_SHIFT, delta);
     }
 
     /** Changes the mapcount of a page. Returns the new mapcount. */
     private int addToMapcount(int pfn, int delta) {
-        return structPages.add(pfn, FrameWords.MAPCOUNT_SHIFT, delta);
+        return structPages.addToCount(pfn, FrameWords.MAPCOUNT_SHIFT, delta);
     }
 
     /** Whether the word of exactly this frame, not of its head page, has the flag bit. */

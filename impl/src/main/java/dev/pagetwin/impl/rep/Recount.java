@@ -132,7 +132,7 @@ final class Recount {
             }
             // A copy-on-write fault holds the old page (from) and its new copy (page).
             case COPYING -> {
-                countReference(k.calls.from(mm));
+                countReference(k.calls.cowSource(mm));
                 countReference(k.calls.page(mm));
             }
             // These calls hold one page: a ptrace write of tags (POKING), a fault that reserves memory for tags
@@ -151,7 +151,7 @@ final class Recount {
         if (page != Ids.NO_PFN) {
             countReference(page);
         }
-        if (k.calls.bypass(mm)) {
+        if (k.calls.bypassedSwapCache(mm)) {
             // The fault bypasses the swap cache, so it holds one slot for each page of the folio.
             int slotOfPage = k.calls.slot(mm);
             int indexInFolio = page - k.frames.head(page);

@@ -60,7 +60,7 @@ final class StepByStep {
                 mm,
                 CallKind.MOVING,
                 firstResult,
-                () -> view.calls().next(mm) == Ids.NO_VPN
+                () -> view.calls().mremapNext(mm) == Ids.NO_VPN
                         ? k.mremap.clear(mm)
                         : k.mremap.movePte(mm, /* tableFails= */ false));
         return runToCompletion(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));

@@ -35,7 +35,7 @@ class PteCountsTest {
         }
         assertThat(tables.miscounted()).isEmpty();
         tables.remove(0);
-        assertThat(tables.firstOfKinds(0, VAS - 1, PteCounts.ALL)).isEqualTo(VAS);
+        assertThat(tables.firstOfKinds(0, VAS - 1, PteCounts.NON_EMPTY_MASK)).isEqualTo(VAS);
         assertThat(tables.miscounted()).isEmpty();
     }
 

@@ -41,15 +41,15 @@ class FrameWordTest {
             long word = word();
             boolean exposes = random.nextBoolean();
             frames.words()[PFN] = word;
-            if (FrameWord.canShare(word, FrameWord.requiredBits(exposes, /* exclusive= */ false))) {
+            if (FrameWord.canShare(word, FrameWord.requiredFlags(exposes, /* exclusive= */ false))) {
                 assertThat(frames.large(PFN)).as("the folio is large").isFalse();
                 assertThat(!exposes || frames.tagged(PFN)).isTrue();
-                assertThat(frames.duplicate(PFN)).isTrue();
-                assertThat(frames.words()[PFN]).isEqualTo(FrameWord.shared(word));
+                assertThat(frames.tryShareWithChild(PFN)).isTrue();
+                assertThat(frames.words()[PFN]).isEqualTo(FrameWord.afterSharing(word));
                 taken++;
             }
             boolean writable = random.nextBoolean();
-            boolean wanted = FrameWord.hasRequiredBits(word, FrameWord.requiredBits(exposes, writable));
+            boolean wanted = FrameWord.canChangeProtection(word, FrameWord.requiredFlags(exposes, writable));
             assertThat(wanted)
                     .isEqualTo(parts.order(0) == 0
                             && (!exposes || parts.has(0, FrameWord.MTE_TAGGED))
@@ -66,21 +66,21 @@ class FrameWordTest {
             long word = word();
             boolean dirty = random.nextBoolean();
             frames.words()[PFN] = word;
-            if (FrameWord.isSole(word)) {
+            if (FrameWord.isMappedOnce(word)) {
                 assertThat(frames.isSmallAndUncached(PFN))
                         .as("the folio is small and in no cache")
                         .isTrue();
-                assertThat(frames.drop(PFN, dirty)).isTrue();
+                assertThat(frames.dropMappingAndReference(PFN, dirty)).isTrue();
                 frames.clearTagFlags(PFN);
                 frames.release(PFN);
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.UNUSED);
                 sole++;
-            } else if (FrameWord.isShared(word)) {
+            } else if (FrameWord.isMappedSeveralTimes(word)) {
                 assertThat(frames.isSmallAndUncached(PFN))
                         .as("the folio is small and in no cache")
                         .isTrue();
-                assertThat(frames.drop(PFN, /* dirty= */ false)).isFalse();
-                assertThat(frames.words()[PFN]).isEqualTo(FrameWord.unshared(word));
+                assertThat(frames.dropMappingAndReference(PFN, /* dirty= */ false)).isFalse();
+                assertThat(frames.words()[PFN]).isEqualTo(FrameWord.afterUnmapping(word));
                 shared++;
             }
         }
@@ -99,15 +99,15 @@ class FrameWordTest {
             frames.setAnonExclusive(PFN, exclusive);
             frames.setDirty(PFN, dirty);
             frames.setData(PFN, i >> 2);
-            long word = FrameWord.mapped(exclusive, dirty, i >> 2);
+            long word = FrameWord.ofNewPage(exclusive, dirty, i >> 2);
             assertThat(frames.words()[PFN]).isEqualTo(word);
             assertThat(FrameWord.isExclusive(word)).isEqualTo(exclusive);
             assertThat(FrameWord.data(word)).isEqualTo(i >> 2);
             assertThat(FrameWord.isFree(word)).as("the page frame is free").isFalse();
             assertThat(FrameWord.isTagged(word)).as("the page is tagged").isFalse();
             frames.setTagged(PFN);
-            assertThat(frames.words()[PFN]).isEqualTo(FrameWord.tagged(word));
-            assertThat(FrameWord.isTagged(FrameWord.tagged(word)))
+            assertThat(frames.words()[PFN]).isEqualTo(FrameWord.withTagFlags(word));
+            assertThat(FrameWord.isTagged(FrameWord.withTagFlags(word)))
                     .as("the page is tagged")
                     .isTrue();
         }

@@ -95,12 +95,12 @@ class FrameWordsTest {
         } else {
             more = -1;
         }
-        boolean near = FrameWords.countsFitInline(words.words[at]);
+        boolean near = FrameWords.canIncrementCounts(words.words[at]);
         boolean fits =
                 Math.min(frame[REFERENCES], frame[MAPPINGS]) >= 0 && Math.max(frame[REFERENCES], frame[MAPPINGS]) < 254;
         assertThat(near).isEqualTo(fits);
         frame[part] += more;
-        assertThat(words.add(at, counter, more)).isEqualTo(frame[part]);
+        assertThat(words.addToCount(at, counter, more)).isEqualTo(frame[part]);
     }
 
     private int[] actual(int at) {

@@ -30,6 +30,6 @@ public class ContpteBbml3 extends ContpteTables {
     /** Flushes only this CPU. The new flags only allow more, so another CPU takes at most a spurious fault. */
     @Override
     protected void flushAfterSettingFlags(int mm, int va) {
-        flushedLocally(mm, blockStart(va), block());
+        reportLocalFlush(mm, blockStart(va), ptesPerContBlock());
     }
 }

@@ -15,7 +15,7 @@ import dev.pagetwin.spec.id.VpnNo;
  * <em>unfold</em> it. The superclass does the folding and unfolding.
  *
  * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so {@link #get} gathers these bits from
- * the whole block. The inherited {@link #word} does not: a <em>word</em> is one PTE as it is stored.
+ * the whole block. The inherited {@link #readRaw} does not: a <em>word</em> is one PTE as it is stored.
  *
  * <p>For example, with blocks of 4 PTEs, a folio in the frames 8 to 11 is mapped at the addresses 4 to 7. C stands for
  * {@code PTE_CONT}, and D for dirty:
@@ -30,7 +30,7 @@ import dev.pagetwin.spec.id.VpnNo;
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. In Linux, core mm flushes the
  * TLB after it has called an accessor. Here the accessor does that, by reporting the flush to the checker with
- * {@link #flushed}. Many protected methods are very small, so that a subclass can override one decision, to model
+ * {@link #reportFlush}. Many protected methods are very small, so that a subclass can override one decision, to model
  * another version of contpte or to plant a bug.
  */
 public class ContpteTables extends FoldingPageTables {
@@ -48,7 +48,7 @@ public class ContpteTables extends FoldingPageTables {
 
     @Override
     public long get(int mm, @VpnNo int va) {
-        long word = word(mm, va);
+        long word = readRaw(mm, va);
         return PteCodec.isCont(word) ? withFlagsOfBlock(mm, va, word) : PteCodec.canonical(word);
     }
 
@@ -56,7 +56,7 @@ public class ContpteTables extends FoldingPageTables {
     protected long withFlagsOfBlock(int mm, int va, long word) {
         long pte = word;
         for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
-            pte = PteCodec.withFlagsOf(pte, word(mm, i));
+            pte = PteCodec.withFlagsOf(pte, readRaw(mm, i));
         }
         return PteCodec.canonical(pte);
     }
@@ -67,11 +67,11 @@ public class ContpteTables extends FoldingPageTables {
      */
     @Override
     public long getLockless(int mm, @VpnNo int va) {
-        long pte = word(mm, va);
+        long pte = readRaw(mm, va);
         int neighbourVa = blockStart(va);
         int retries = 0;
         while (PteCodec.isCont(pte) && neighbourVa < blockStart(va) + blockSize) {
-            long neighbour = word(mm, neighbourVa);
+            long neighbour = readRaw(mm, neighbourVa);
             long expectedNeighbour = PteCodec.advance(pte, neighbourVa - va);
             if (isOfSameBlock(neighbour, expectedNeighbour)) {
                 pte = PteCodec.withFlagsOf(pte, neighbour);
@@ -80,7 +80,7 @@ public class ContpteTables extends FoldingPageTables {
                 return PteCodec.NONE;
             } else {
                 // The block has changed under the reader, so start again.
-                pte = word(mm, va);
+                pte = readRaw(mm, va);
                 neighbourVa = blockStart(va);
             }
         }
@@ -103,10 +103,10 @@ public class ContpteTables extends FoldingPageTables {
         tryUnfold(mm, va);
         long word = withoutCopiedCont(pte);
         // Break-before-make: clear and flush the old PTE first, if this change requires it.
-        breakFor(mm, va, word);
+        breakBeforeMake(mm, va, word);
         write(mm, va, word);
         tryFold(mm, va, word);
-        flushed(mm, va, 1);
+        reportFlush(mm, va, 1);
     }
 
     /** {@code pte_mknoncont}: a PTE read from a contpte block must not carry {@code PTE_CONT} to its new location. */
@@ -116,14 +116,14 @@ public class ContpteTables extends FoldingPageTables {
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
-        if (!PteCodec.isCont(word(mm, va))) {
+        if (!PteCodec.isCont(readRaw(mm, va))) {
             super.setAccessFlags(mm, va, withoutCopiedCont(pte));
             return;
         }
         if (wholeBlockAllows(mm, va, pte)) {
             return;
         }
-        if (PteCodec.prot(word(mm, va)) == PteCodec.prot(pte)) {
+        if (PteCodec.prot(readRaw(mm, va)) == PteCodec.prot(pte)) {
             // Only young or dirty changes. Set them in every PTE, so that the block stays folded.
             for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
                 update(mm, i, word -> PteCodec.withFlagsOf(word, pte));
@@ -142,7 +142,7 @@ public class ContpteTables extends FoldingPageTables {
      */
     protected boolean wholeBlockAllows(int mm, int va, long pte) {
         for (int i = blockStart(va); i < blockStart(va) + blockSize; i++) {
-            long word = word(mm, i);
+            long word = readRaw(mm, i);
             boolean hasSameAccess = PteCodec.prot(word) == PteCodec.prot(pte)
                     && PteCodec.isWritableAndDirty(word) == PteCodec.isWritableAndDirty(pte);
             boolean lacksDirty = PteCodec.isDirty(pte) && !PteCodec.isDirty(word);
@@ -156,13 +156,13 @@ public class ContpteTables extends FoldingPageTables {
 
     /** The flush after flags were set in a block. */
     protected void flushAfterSettingFlags(int mm, int va) {
-        flushed(mm, blockStart(va), blockSize);
+        reportFlush(mm, blockStart(va), blockSize);
     }
 
     /** The hardware's update on a write. It changes only this one PTE, and leaves the block folded. */
     @Override
     public void hardwareDirty(int mm, @VpnNo int va) {
-        words()[at(mm, va)] = PteCodec.hardwareDirty(word(mm, va));
+        words()[at(mm, va)] = PteCodec.hardwareDirty(readRaw(mm, va));
     }
 
     /**
@@ -171,7 +171,7 @@ public class ContpteTables extends FoldingPageTables {
      */
     @Override
     public void hardwareYoung(int mm, @VpnNo int va) {
-        if (!PteCodec.isCont(word(mm, va)) || !anyYoung(mm, blockStart(va))) {
+        if (!PteCodec.isCont(readRaw(mm, va)) || !anyYoung(mm, blockStart(va))) {
             super.hardwareYoung(mm, va);
         }
     }
@@ -179,7 +179,7 @@ public class ContpteTables extends FoldingPageTables {
     /** Whether any PTE of the contpte block is young. */
     protected boolean anyYoung(int mm, int first) {
         for (int i = first; i < first + blockSize; i++) {
-            if (PteCodec.isYoung(word(mm, i))) {
+            if (PteCodec.isYoung(readRaw(mm, i))) {
                 return true;
             }
         }
@@ -195,7 +195,7 @@ public class ContpteTables extends FoldingPageTables {
     /** The number of PTEs from {@code va} to the end of its block if that is folded, and otherwise 1. */
     @Override
     public int batchHint(int mm, @VpnNo int va) {
-        return PteCodec.isCont(word(mm, va)) ? blockStart(va) + blockSize - va : 1;
+        return PteCodec.isCont(readRaw(mm, va)) ? blockStart(va) + blockSize - va : 1;
     }
 
     // ---- several PTEs
@@ -211,7 +211,7 @@ public class ContpteTables extends FoldingPageTables {
         // An empty PTE is 0, so the OR of all PTEs is 0 only if all are empty.
         long existingBits = PteCodec.NONE;
         for (int i = va; i < va + count; i++) {
-            existingBits |= word(mm, i);
+            existingBits |= readRaw(mm, i);
         }
         if (existingBits != PteCodec.NONE) {
             throw new RepError("set_ptes over a populated PTE, count " + count + " from va " + va);
@@ -278,7 +278,7 @@ public class ContpteTables extends FoldingPageTables {
         for (int i = va; i < va + count; i++) {
             update(mm, i, this::wrprotected);
         }
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     /**
@@ -294,13 +294,13 @@ public class ContpteTables extends FoldingPageTables {
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         // Each end of the range moves outwards to the boundary of its block, if that block is folded.
-        int widenedStart = PteCodec.isCont(word(mm, va)) ? blockStart(va) : va;
+        int widenedStart = PteCodec.isCont(readRaw(mm, va)) ? blockStart(va) : va;
         int last = endOfRange(va, count) - 1;
-        int widenedEnd = PteCodec.isCont(word(mm, last)) ? blockStart(last) + blockSize : last + 1;
+        int widenedEnd = PteCodec.isCont(readRaw(mm, last)) ? blockStart(last) + blockSize : last + 1;
         for (int i = widenedStart; i < widenedEnd; i++) {
             clearFlags(mm, i, flags);
         }
-        flushed(mm, widenedStart, widenedEnd - widenedStart);
+        reportFlush(mm, widenedStart, widenedEnd - widenedStart);
     }
 
     /** The exclusive end of the range of {@link #clearYoungDirtyAll}. A planted bug overrides this method. */
@@ -310,12 +310,12 @@ public class ContpteTables extends FoldingPageTables {
 
     @Override
     protected void clearFlushYoung(int mm, @VpnNo int va) {
-        if (!PteCodec.isCont(word(mm, va))) {
+        if (!PteCodec.isCont(readRaw(mm, va))) {
             super.clearFlushYoung(mm, va);
             return;
         }
         clearYoungOfBlock(mm, va);
-        flushed(mm, blockStart(va), blockSize);
+        reportFlush(mm, blockStart(va), blockSize);
     }
 
     /** {@code contpte_ptep_test_and_clear_young}: clears young in the whole block without unfolding it. */

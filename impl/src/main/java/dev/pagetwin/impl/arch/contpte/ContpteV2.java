@@ -28,7 +28,7 @@ public class ContpteV2 extends PerPageTables {
     public long clearFull(int mm, @VpnNo int va) {
         long pte = get(mm, va);
         write(mm, va, PteCodec.NONE);
-        flushed(mm, va, 1);
+        reportFlush(mm, va, 1);
         return pte;
     }
 

@@ -16,7 +16,7 @@ import dev.pagetwin.spec.id.PfnNo;
  * one folio, with equal attributes. To <em>unfold</em> it is to clear the bit in all its PTEs.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. A <em>word</em> is a PTE as
- * it is stored, and the inherited {@link #word} reads it. Many protected methods are very small, so that a test of the
+ * it is stored, and the inherited {@link #readRaw} reads it. Many protected methods are very small, so that a test of the
  * checker can plant a bug by overriding one decision.
  */
 public abstract class FoldingPageTables extends PageTables {
@@ -90,7 +90,7 @@ public abstract class FoldingPageTables extends PageTables {
     protected boolean isUniform(int mm, int va, long pte) {
         for (int i = 0; i < blockSize; i++) {
             // va is the last address of the block, so walk backwards.
-            if (!matches(word(mm, va - i), PteCodec.advance(pte, -i))) {
+            if (!matches(readRaw(mm, va - i), PteCodec.advance(pte, -i))) {
                 return false;
             }
         }
@@ -106,8 +106,8 @@ public abstract class FoldingPageTables extends PageTables {
      * {@code contpte_try_unfold}: unfolds the block of {@code va} if it is folded, before one of its PTEs is written.
      */
     protected void tryUnfold(int mm, int va) {
-        if (PteCodec.isCont(word(mm, va))) {
-            convert(mm, va, word(mm, va), /* cont= */ false);
+        if (PteCodec.isCont(readRaw(mm, va))) {
+            convert(mm, va, readRaw(mm, va), /* cont= */ false);
         }
     }
 
@@ -142,7 +142,7 @@ public abstract class FoldingPageTables extends PageTables {
 
     /** The TLB flush of break-before-make. */
     protected void flushBlock(int mm, int first) {
-        flushed(mm, first, blockSize);
+        reportFlush(mm, first, blockSize);
     }
 
     /**
@@ -163,7 +163,7 @@ public abstract class FoldingPageTables extends PageTables {
     @Override
     public String malformed(int mm) {
         for (int va = 0; va < vas(); va++) {
-            long word = word(mm, va);
+            long word = readRaw(mm, va);
             boolean hasContBit = PteCodec.withoutCont(word) != word;
             if (!PteCodec.isValid(word) && hasContBit) {
                 return "va " + va + ": I5: PTE_CONT in an invalid PTE";
@@ -185,7 +185,7 @@ public abstract class FoldingPageTables extends PageTables {
             return "I1: contpte block extends past the address space";
         }
         for (int i = blockStart; i < blockStart + blockSize; i++) {
-            long pagePte = word(mm, i);
+            long pagePte = readRaw(mm, i);
             if (!PteCodec.isCont(pagePte)) {
                 return "I1: PTE_CONT in only part of a contpte block";
             }

@@ -61,7 +61,7 @@ public final class HookedPageTables extends ContpteUnderTest {
         } else {
             design.set(mm, va, PteCodec.NONE);
         }
-        flushed(mm, va, 1);
+        reportFlush(mm, va, 1);
         return PteCodec.canonical(pte);
     }
 
@@ -72,45 +72,45 @@ public final class HookedPageTables extends ContpteUnderTest {
             getAndClear(mm, va);
         }
         design.set(mm, va, pte);
-        flushed(mm, va, 1);
+        reportFlush(mm, va, 1);
     }
 
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
         design.setAll(mm, va, pte, count);
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
         long pte = design.getAndClearAll(mm, va, count);
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
         return PteCodec.canonical(PteCodec.withoutCont(pte));
     }
 
     @Override
     public void wrprotectAll(int mm, @VpnNo int va, int count) {
         design.wrprotectAll(mm, va, count);
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         design.setAccessFlags(mm, va, pte);
-        flushed(mm, va, 1);
+        reportFlush(mm, va, 1);
     }
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
         clearYoungAndCheckAnswer(mm, va, count, () -> design.clearYoungAll(mm, va, count));
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         boolean isHandledByDesign = design.clearYoungDirtyAll(mm, va, count, /* clean= */ hasFlag(flags, DIRTY));
         if (isHandledByDesign) {
-            flushed(mm, va, count);
+            reportFlush(mm, va, count);
         } else {
             super.clearYoungDirtyAll(mm, va, count, flags);
         }
@@ -119,25 +119,25 @@ public final class HookedPageTables extends ContpteUnderTest {
     @Override
     public long modifyProtStart(int mm, @VpnNo int va, int count) {
         long pte = design.modifyProtStart(mm, va, count);
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
         return PteCodec.canonical(PteCodec.withoutCont(pte));
     }
 
     @Override
     public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
         design.modifyProtCommit(mm, va, oldPte, newPte, count);
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     private final class Env implements PageTableEnv {
         @Override
         public int contPtes() {
-            return block();
+            return ptesPerContBlock();
         }
 
         @Override
         public long read(int mm, int va) {
-            return va >= 0 && va < vas() ? word(mm, va) : PteCodec.NONE;
+            return va >= 0 && va < vas() ? readRaw(mm, va) : PteCodec.NONE;
         }
 
         /** @throws IndexOutOfBoundsException if {@code va} is outside the address space */
@@ -170,12 +170,12 @@ public final class HookedPageTables extends ContpteUnderTest {
 
         @Override
         public void flushLocal(int mm, int va, int count) {
-            flushedLocally(mm, va, Math.min(count, vas() - va));
+            reportLocalFlush(mm, va, Math.min(count, vas() - va));
         }
 
         @Override
         public void flush(int mm, int va, int count) {
-            flushed(mm, va, Math.min(count, vas() - va));
+            reportFlush(mm, va, Math.min(count, vas() - va));
         }
 
         @Override

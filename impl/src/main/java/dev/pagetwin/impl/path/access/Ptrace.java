@@ -90,7 +90,7 @@ public class Ptrace extends KernelPath {
         k.frames.get(pfn);
         k.frames.setTag(pfn, granule, tag);
         // Record the call in progress and its page, for finish().
-        k.calls.poke(mm, pfn);
+        k.calls.recordTagPoke(mm, pfn);
         return ResultCode.OK;
     }
 

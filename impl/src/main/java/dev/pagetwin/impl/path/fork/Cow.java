@@ -141,7 +141,7 @@ public class Cow extends KernelPath {
         k.pages.alloc(to, /* zero= */ false, isVmaTagged);
         copyPage(to, from, isVmaTagged);
         // Record the fault in progress and its two pages, for map().
-        k.calls.copy(mm, va, from, to, unshares());
+        k.calls.recordCowFault(mm, va, from, to, unshares());
         return ResultCode.OK;
     }
 
@@ -172,7 +172,7 @@ public class Cow extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
-        @PfnNo int from = k.calls.from(mm);
+        @PfnNo int from = k.calls.cowSource(mm);
         @PfnNo int to = k.calls.page(mm);
         long pte = k.mms.pte(mm, va);
         boolean unchanged = unchanged(pte, from);
@@ -194,7 +194,7 @@ public class Cow extends KernelPath {
 
     /** Maps the copy in place of the source page. The fault's reference on the copy becomes the PTE's reference. */
     protected void replace(int mm, @VpnNo int va, long pte, @PfnNo int from, @PfnNo int to) {
-        boolean unshare = k.calls.unshare(mm);
+        boolean unshare = k.calls.isUnshareFault(mm);
         byte vma = k.mms.vma(mm, va);
         // An unshare fault only wants a private copy, and maps it without write permission.
         Prot prot = unshare ? VmaFlags.prot(vma).min(Prot.RO) : Prot.RW;

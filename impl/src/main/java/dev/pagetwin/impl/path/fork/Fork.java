@@ -60,7 +60,7 @@ public class Fork extends KernelPath {
         if (next == Ids.NO_VPN) {
             k.calls.end(mm);
         } else {
-            k.calls.fork(mm, child, next);
+            k.calls.recordFork(mm, child, next);
         }
     }
 

@@ -173,7 +173,7 @@ public class Batch extends KernelPath {
     /** {@code move_ptes}: moves the next batch of an mremap to its destination. */
     public long move(int mm) {
         Rejection rejection = k.guards.requireCall(mm, CallKind.MOVING);
-        if (rejection == null && k.calls.next(mm) == Ids.NO_VPN) {
+        if (rejection == null && k.calls.mremapNext(mm) == Ids.NO_VPN) {
             // The mremap is still emptying its destination.
             rejection = Rejection.NO_SUCH_CALL;
         }
@@ -181,11 +181,11 @@ public class Batch extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int oldStart = k.calls.va(mm);
-        @VpnNo int newStart = k.calls.to(mm);
-        int oldLength = k.calls.len(mm);
-        int newLength = k.calls.size(mm);
+        @VpnNo int newStart = k.calls.mremapDestination(mm);
+        int oldLength = k.calls.mremapOldLength(mm);
+        int newLength = k.calls.mremapNewLength(mm);
         // The first PTE that has not moved yet.
-        @VpnNo int from = k.calls.next(mm);
+        @VpnNo int from = k.calls.mremapNext(mm);
         @VpnNo int lastToMove = Ids.vpn(oldStart + Math.min(oldLength, newLength) - 1);
         int length = batches.batchLength(mm, from, lastToMove, /* compareWriteBit= */ true);
         if (length < MIN_BATCH) {

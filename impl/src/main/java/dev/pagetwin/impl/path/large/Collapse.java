@@ -87,7 +87,7 @@ public class Collapse extends KernelPath {
             }
         }
         // Record the collapse in progress, for the later steps.
-        k.calls.collapse(mm, va, last, pfn, /* copied= */ false);
+        k.calls.recordCollapse(mm, va, last, pfn, /* copied= */ false);
         return ResultCode.OK;
     }
 
@@ -167,7 +167,7 @@ public class Collapse extends KernelPath {
             }
         }
         // Record that the copy is done, so that install() may run.
-        k.calls.collapse(mm, first, last, to, /* copied= */ true);
+        k.calls.recordCollapse(mm, first, last, to, /* copied= */ true);
         return ResultCode.OK;
     }
 

@@ -79,7 +79,7 @@ public class LargeSwapIn extends KernelPath {
         }
         readSlots(firstSlot, pfn, pages, bypass);
         // Record the faulting page in the call in progress, for map().
-        k.calls.swapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + indexInFolio), bypass);
+        k.calls.recordSwapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + indexInFolio), bypass);
         return ResultCode.OK;
     }
 
@@ -185,7 +185,7 @@ public class LargeSwapIn extends KernelPath {
         @PfnNo int pfn = k.calls.page(mm);
         @SlotNo int slot = k.calls.slot(mm);
         @VpnNo int va = k.calls.va(mm);
-        boolean bypass = k.calls.bypass(mm);
+        boolean bypass = k.calls.bypassedSwapCache(mm);
         @PfnNo int head = k.frames.head(pfn);
         int pages = k.frames.pages(pfn);
         int indexInFolio = pfn - head;

@@ -180,7 +180,7 @@ public class Shmem extends KernelPath {
             k.frames.get(found);
         }
         // Record the fault in progress. found is NO_PFN after a miss.
-        k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
+        k.calls.recordSwapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
 

@@ -83,7 +83,7 @@ public class SwapIn extends KernelPath {
             k.frames.get(found);
         }
         // Record the fault in progress. found is NO_PFN after a miss.
-        k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
+        k.calls.recordSwapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
 
@@ -121,7 +121,7 @@ public class SwapIn extends KernelPath {
             k.arch.swapCacheRead(slot, pfn);
         }
         // Record the new page in the fault in progress, for map().
-        k.calls.swapIn(mm, k.calls.va(mm), slot, pfn, bypass);
+        k.calls.recordSwapIn(mm, k.calls.va(mm), slot, pfn, bypass);
         return ResultCode.OK;
     }
 
@@ -182,7 +182,7 @@ public class SwapIn extends KernelPath {
         }
         @PfnNo int pfn = k.calls.page(mm);
         // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.
-        if (k.calls.bypass(mm) && k.frames.order(pfn) > 0) {
+        if (k.calls.bypassedSwapCache(mm) && k.frames.order(pfn) > 0) {
             return ResultCode.rejected(Rejection.LARGE);
         }
         @VpnNo int va = k.calls.va(mm);
@@ -192,7 +192,7 @@ public class SwapIn extends KernelPath {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
         @SlotNo int slot = k.calls.slot(mm);
-        boolean bypass = k.calls.bypass(mm);
+        boolean bypass = k.calls.bypassedSwapCache(mm);
         k.calls.end(mm);
         if (!folioUnchanged(pfn, slot, bypass) || !pteSame(mm, va, slot)) {
             // Another thread has changed the swap cache or the PTE.

@@ -51,7 +51,7 @@ public class SwapInFree extends KernelPath {
         // clears it until the second step, because the checker compares each swap count with the entries that it finds.
         k.mms.setPte(mm, va, PteCodec.NONE);
         // Record that the fault has only the second step left.
-        k.calls.install(mm, va, slot, pfn);
+        k.calls.recordPteInstall(mm, va, slot, pfn);
         return ResultCode.OK;
     }
 

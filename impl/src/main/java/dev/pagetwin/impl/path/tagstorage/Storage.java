@@ -96,7 +96,7 @@ public class Storage extends KernelPath {
         k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
         // Record the reservation in progress. That record also serves as the tag storage mutex.
-        k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ false);
+        k.calls.recordReservation(mm, va, pfn, firstBlock, /* allocating= */ false);
         return ResultCode.OK;
     }
 
@@ -150,7 +150,7 @@ public class Storage extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        @PfnNo int block = k.calls.block(mm);
+        @PfnNo int block = k.calls.blockToReserve(mm);
         // The block still holds ordinary data, which must migrate away first.
         if (!k.storage.empty(block)) {
             return ResultCode.rejected(Rejection.BLOCK_IN_USE);
@@ -160,7 +160,7 @@ public class Storage extends KernelPath {
         if (next == Ids.NO_PFN) {
             finishReservation(mm, pfn);
         } else {
-            k.calls.reserveNext(mm, next, /* tries= */ 0);
+            k.calls.recordNextBlock(mm, next, /* tries= */ 0);
         }
         return ResultCode.OK;
     }
@@ -191,17 +191,17 @@ public class Storage extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        @PfnNo int block = k.calls.block(mm);
+        @PfnNo int block = k.calls.blockToReserve(mm);
         // A block that holds no data cannot be busy.
         if (why == BUSY && k.storage.empty(block)) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         @PfnNo int pfn = k.calls.page(mm);
-        int failedTries = k.calls.tries(mm) + 1;
+        int failedTries = k.calls.failedAttempts(mm) + 1;
         if (why == BUSY && shouldRetry(failedTries)) {
             // Stay at this block and count the attempt. Math.min matters only for a buggy subclass that retries for
             // ever: the counter must stay bounded, so that the checker has a finite number of states to explore.
-            k.calls.reserveNext(mm, block, Math.min(failedTries, Calls.MAX_TRIES - 1));
+            k.calls.recordNextBlock(mm, block, Math.min(failedTries, Calls.MAX_TRIES - 1));
             return ResultCode.failed(Errno.EAGAIN);
         }
         return giveUp(mm, pfn, why);

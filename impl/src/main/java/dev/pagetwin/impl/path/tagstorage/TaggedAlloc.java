@@ -42,7 +42,7 @@ public class TaggedAlloc extends KernelPath {
         k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
         // Record the fault in progress, so that Storage can continue it.
-        k.calls.reserve(mm, va, pfn, firstBlock, /* allocating= */ true);
+        k.calls.recordReservation(mm, va, pfn, firstBlock, /* allocating= */ true);
         return ResultCode.OK;
     }
 

@@ -92,7 +92,7 @@ public class Mprotect extends KernelPath {
         if (next == Ids.NO_VPN) {
             k.calls.end(mm);
         } else {
-            k.calls.protect(mm, next, last, /* clearing= */ false);
+            k.calls.recordMprotect(mm, next, last, /* clearing= */ false);
         }
     }
 
@@ -108,7 +108,7 @@ public class Mprotect extends KernelPath {
         // Takes PG_mte_lock and zeroes the tags.
         k.arch.clearTags(PteCodec.pfn(computeNewPte(mm, va)));
         // Stay at the same PTE, and record that this step has run.
-        k.calls.protect(mm, va, k.calls.last(mm), /* clearing= */ true);
+        k.calls.recordMprotect(mm, va, k.calls.last(mm), /* clearing= */ true);
         return ResultCode.OK;
     }
 
@@ -127,7 +127,7 @@ public class Mprotect extends KernelPath {
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        boolean hasClearedTags = k.calls.clearing(mm);
+        boolean hasClearedTags = k.calls.isClearingTags(mm);
         if (hasClearedTags || !needsTagInit(newPte)) {
             return Rejection.TAGS_VALID;
         }
@@ -169,7 +169,7 @@ public class Mprotect extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        boolean hasClearedTags = k.calls.clearing(mm);
+        boolean hasClearedTags = k.calls.isClearingTags(mm);
         if (hasClearedTags) {
             // This call holds the page's PG_mte_lock itself, and has nothing to wait for.
             return null;

@@ -148,7 +148,7 @@ public class Mremap extends KernelPath {
             k.mms.removeVmas(mm, va + newLen, oldLen - newLen);
         }
         // Record the call. There is no next PTE to move until both ranges are empty.
-        k.calls.move(mm, va, oldLen, to, newLen, /* next= */ Ids.NO_VPN, /* back= */ false);
+        k.calls.recordMremap(mm, va, oldLen, to, newLen, /* next= */ Ids.NO_VPN, /* back= */ false);
         beginMovingIfCleared(mm);
     }
 
@@ -211,15 +211,15 @@ public class Mremap extends KernelPath {
 
     /** Whether the mremap in progress is past its {@link #clear} steps, and so has a next PTE to move. */
     private boolean hasBegunMovingPtes(int mm) {
-        return k.calls.next(mm) != Ids.NO_VPN;
+        return k.calls.mremapNext(mm) != Ids.NO_VPN;
     }
 
     /** The lowest populated PTE of the destination and the truncated tail, or {@link Ids#NO_VPN}. */
     protected @VpnNo int firstPopulatedToClear(int mm) {
         int from = k.calls.va(mm);
-        int to = k.calls.to(mm);
-        int oldLen = k.calls.len(mm);
-        int newLen = k.calls.size(mm);
+        int to = k.calls.mremapDestination(mm);
+        int oldLen = k.calls.mremapOldLength(mm);
+        int newLen = k.calls.mremapNewLength(mm);
         @VpnNo int inDestination = k.mms.firstPopulated(mm, to, to + newLen - 1);
         @VpnNo int inTail = k.mms.firstPopulated(mm, from + newLen, from + oldLen - 1);
         if (inDestination == Ids.NO_VPN) {
@@ -232,8 +232,8 @@ public class Mremap extends KernelPath {
     public void beginMovingIfCleared(int mm) {
         if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
-            int newLen = k.calls.size(mm);
-            addVma(mm, k.calls.to(mm), newLen, /* template= */ from, /* offsetFromTemplate= */ 0);
+            int newLen = k.calls.mremapNewLength(mm);
+            addVma(mm, k.calls.mremapDestination(mm), newLen, /* template= */ from, /* offsetFromTemplate= */ 0);
             proceed(mm, from);
         }
     }
@@ -260,9 +260,9 @@ public class Mremap extends KernelPath {
             rollBack(mm);
             return ResultCode.failed(Errno.ENOMEM);
         }
-        @VpnNo int from = k.calls.next(mm);
+        @VpnNo int from = k.calls.mremapNext(mm);
         int pagesFromStart = from - k.calls.va(mm);
-        @VpnNo int to = Ids.vpn(k.calls.to(mm) + pagesFromStart);
+        @VpnNo int to = Ids.vpn(k.calls.mremapDestination(mm) + pagesFromStart);
         // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, from);
         if (pages > 1) {
@@ -289,11 +289,11 @@ public class Mremap extends KernelPath {
 
     /** Starts to roll back a partial move, as a move in which source and destination have changed places. */
     protected void rollBack(int mm) {
-        @VpnNo int from = k.calls.to(mm);
-        int currentLen = k.calls.size(mm);
+        @VpnNo int from = k.calls.mremapDestination(mm);
+        int currentLen = k.calls.mremapNewLength(mm);
         @VpnNo int originalVa = k.calls.va(mm);
-        int originalLen = k.calls.len(mm);
-        k.calls.move(mm, from, currentLen, originalVa, originalLen, /* next= */ from, /* back= */ true);
+        int originalLen = k.calls.mremapOldLength(mm);
+        k.calls.recordMremap(mm, from, currentLen, originalVa, originalLen, /* next= */ from, /* back= */ true);
         proceed(mm, from);
     }
 
@@ -303,15 +303,15 @@ public class Mremap extends KernelPath {
      */
     public void proceed(int mm, int at) {
         @VpnNo int from = k.calls.va(mm);
-        int oldLen = k.calls.len(mm);
-        int newLen = k.calls.size(mm);
+        int oldLen = k.calls.mremapOldLength(mm);
+        int newLen = k.calls.mremapNewLength(mm);
         @VpnNo int lastToMove = Ids.vpn(from + Math.min(oldLen, newLen) - 1);
         @VpnNo int next = nextToMove(mm, at, lastToMove);
         if (next == Ids.NO_VPN) {
             k.mms.removeVmas(mm, from, oldLen);
             k.calls.end(mm);
         } else {
-            k.calls.move(mm, from, oldLen, k.calls.to(mm), newLen, next, k.calls.rollingBack(mm));
+            k.calls.recordMremap(mm, from, oldLen, k.calls.mremapDestination(mm), newLen, next, k.calls.rollingBack(mm));
         }
     }
 

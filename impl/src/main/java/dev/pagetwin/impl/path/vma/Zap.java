@@ -35,7 +35,7 @@ public class Zap extends KernelPath implements Zapper {
         if (reason != ZapReason.DONTNEED) {
             k.mms.removeVmas(mm, first, last - first + 1);
         }
-        k.calls.zap(mm, first, last, reason);
+        k.calls.recordZap(mm, first, last, reason);
         finishIfDone(mm);
     }
 

@@ -187,7 +187,7 @@ final class TablesInC extends ContpteUnderTest {
     /** Does the TLB flush that the accessor's caller would do in Linux. */
     private void flushAsCaller(int mm, int va, int count) {
         coverage.recordSubstitution(Substitution.CALLERS_FLUSH);
-        flushed(mm, va, count);
+        reportFlush(mm, va, count);
     }
 
     // ---- for TableImports: what the C code does to the model
@@ -199,7 +199,7 @@ final class TablesInC extends ContpteUnderTest {
 
     /** {@code __ptep_get}: reads a PTE as it is stored, without the flags of the rest of its contpte block. */
     long readRawPte(int mm, int va) {
-        return word(mm, va);
+        return readRaw(mm, va);
     }
 
     void writeRawPte(int mm, int va, long value) {
@@ -228,9 +228,9 @@ final class TablesInC extends ContpteUnderTest {
             return;
         }
         if (local) {
-            flushedLocally(mm, first, pages);
+            reportLocalFlush(mm, first, pages);
         } else {
-            flushed(mm, first, pages, devices);
+            reportFlush(mm, first, pages, devices);
         }
     }
 

@@ -43,8 +43,8 @@ final class ContpteAgeBugs {
                         @Override
                         protected void clearFlags(int mm, int va, int flags) {
                             // A separate read and write, in place of an atomic update.
-                            long pte = word(mm, va);
-                            write(mm, va, cleared(pte, flags));
+                            long pte = readRaw(mm, va);
+                            write(mm, va, withFlagsCleared(pte, flags));
                         }
                     }),
             // MADV_FREE cleans only the first contpte block of a batch.
@@ -85,7 +85,7 @@ final class ContpteAgeBugs {
                         protected void clearYoungOfBlock(int mm, int va) {
                             // Age only the first PTE of the block.
                             int first = va & -k.geometry.cont();
-                            write(mm, first, PteCodec.mkOld(word(mm, first)));
+                            write(mm, first, PteCodec.mkOld(readRaw(mm, first)));
                         }
                     }),
             // Aging a contpte block leaves it young in the TLB.
@@ -93,7 +93,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearFlushYoung(int mm, int va) {
-                            if (PteCodec.isCont(word(mm, va))) {
+                            if (PteCodec.isCont(readRaw(mm, va))) {
                                 // The TLB flush that should follow is missing.
                                 clearYoungOfBlock(mm, va);
                             } else {
@@ -106,7 +106,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
-                            long withoutCont = PteCodec.withoutCont(word(mm, va));
+                            long withoutCont = PteCodec.withoutCont(readRaw(mm, va));
                             write(mm, va, PteCodec.mkOld(withoutCont));
                         }
                     }),

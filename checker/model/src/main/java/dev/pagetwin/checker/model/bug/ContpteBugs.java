@@ -97,7 +97,7 @@ final class ContpteBugs {
                         @Override
                         protected void flushBlock(int mm, int first) {
                             // Flush all PTEs of the block, but only in the TLBs of CPUs.
-                            flushed(mm, first, /* count= */ block(), /* devices= */ false);
+                            reportFlush(mm, first, /* count= */ ptesPerContBlock(), /* devices= */ false);
                         }
                     }),
             // A contpte unfold zeroes the tags of its pages.
@@ -147,7 +147,7 @@ final class ContpteBugs {
                         @Override
                         protected void unfoldEnds(int mm, int va, int count) {
                             // block() is the number of PTEs in a block.
-                            if (count < block()) {
+                            if (count < ptesPerContBlock()) {
                                 super.unfoldEnds(mm, va, count);
                             }
                         }

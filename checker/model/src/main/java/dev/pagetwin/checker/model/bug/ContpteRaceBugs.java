@@ -58,11 +58,11 @@ final class ContpteRaceBugs {
                             unfoldToProtect(mm, va, count);
                             for (int i = va; i < va + count; i++) {
                                 // Another CPU may dirty the PTE between this read and the write.
-                                long pte = word(mm, i);
+                                long pte = readRaw(mm, i);
                                 write(mm, i, wrprotected(pte));
                             }
                             // Report the TLB flush to the checker.
-                            flushed(mm, va, count);
+                            reportFlush(mm, va, count);
                         }
                     }),
             // GUP-fast takes the dirty bit of another folio.
@@ -79,8 +79,8 @@ final class ContpteRaceBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
-                            int ptesPerBlock = block();
-                            flushedLocally(mm, first, ptesPerBlock);
+                            int ptesPerBlock = ptesPerContBlock();
+                            reportLocalFlush(mm, first, ptesPerBlock);
                         }
                     }),
             // An unfold leaves out the TLB flush on a CPU with BBML2 (level 2 of arm64's break-before-make support).

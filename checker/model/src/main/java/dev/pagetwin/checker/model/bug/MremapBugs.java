@@ -55,8 +55,8 @@ final class MremapBugs {
                             // tail that it cuts off. NO_VPN means that no such PTE is left.
                             int va = super.firstPopulatedToClear(mm);
                             // k.calls holds the arguments of the mremap in progress.
-                            int newStart = k.calls.to(mm);
-                            boolean isInDestination = va >= newStart && va < newStart + k.calls.size(mm);
+                            int newStart = k.calls.mremapDestination(mm);
+                            boolean isInDestination = va >= newStart && va < newStart + k.calls.mremapNewLength(mm);
                             return isInDestination ? Ids.NO_VPN : va;
                         }
                     }),
@@ -66,8 +66,8 @@ final class MremapBugs {
                 protected int firstPopulatedToClear(int mm) {
                     // The reverse of the previous bug: zap the destination, but not the tail.
                     int va = super.firstPopulatedToClear(mm);
-                    int newStart = k.calls.to(mm);
-                    boolean isInDestination = va >= newStart && va < newStart + k.calls.size(mm);
+                    int newStart = k.calls.mremapDestination(mm);
+                    boolean isInDestination = va >= newStart && va < newStart + k.calls.mremapNewLength(mm);
                     return isInDestination ? va : Ids.NO_VPN;
                 }
             }),

@@ -65,7 +65,7 @@ final class ProgressBugs {
                         public long fail(int mm, int why) {
                             boolean blockStillHoldsData = k.calls.is(mm, CallKind.RESERVING)
                                     && why == BUSY
-                                    && !k.storage.empty(k.calls.block(mm));
+                                    && !k.storage.empty(k.calls.blockToReserve(mm));
                             if (blockStillHoldsData) {
                                 return ResultCode.failed(Errno.EAGAIN);
                             }

@@ -122,7 +122,7 @@ final class WaitingPteBugs {
 
         @Override
         public long getAndClear(int mm, @VpnNo int va) {
-            long pte = word(mm, va);
+            long pte = readRaw(mm, va);
             boolean willWait = k.calls.is(mm, CallKind.PROTECTING)
                     && VmaFlags.mte(k.mms.vma(mm, va))
                     && !k.storage.hasStorage(PteCodec.pfn(pte));

@@ -43,7 +43,7 @@ class CheckedStateCacheTest {
             if (answer == ResultCode.OK && !core.calls.is(mm, CallKind.ZAPPING)) {
                 core.mms
                         .tables()
-                        .changedAll(
+                        .updatePteCounts(
                                 0,
                                 PteCodec.NONE,
                                 PteCodec.present(Ids.pfn(0), Prot.RO, /* tagged= */ false, /* dirty= */ false),
