@@ -75,7 +75,7 @@ final class CounterexampleUpdater {
         }
         // The steps are the same, so these parts of the old file are still true:
         // - description and why: the hand-written explanation;
-        // - end: the further steps after which a program notices the bug (unless the search has found these anew);
+        // - impact: the further steps after which a program notices the bug (unless the search has found these anew);
         // - minimal: whether the steps are proved to be the fewest;
         // - source: the search that first found the steps.
         return found.withIdAndTitle(old.id(), old.title())

@@ -60,9 +60,8 @@ public record SeededBug(
     /** The user-visible impact, from the committed counterexample. */
     public String harm() {
         Counterexample cex = committedCounterexample();
-        // The optional end of a counterexample says how a program would notice the bug.
-        Counterexample.Impact end = cex == null ? null : cex.impact();
-        return end == null ? "no known user-visible impact" : end.harm().words();
+        Counterexample.Impact impact = cex == null ? null : cex.impact();
+        return impact == null ? "no known user-visible impact" : impact.harm().words();
     }
 
     /** The number of steps in the committed counterexample, or 0 if there is none. */

@@ -171,7 +171,7 @@ public record Counterexample(
                 description,
                 stepsOf(run),
                 divergence,
-                /* end= */ null,
+                /* impact= */ null,
                 /* why= */ "");
     }
 

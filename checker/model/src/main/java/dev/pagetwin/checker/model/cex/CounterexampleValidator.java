@@ -41,18 +41,18 @@ final class CounterexampleValidator {
     }
 
     /**
-     * Checks the steps up to the failure, and then the optional {@code end}.
+     * Checks the steps up to the failure, and then the optional {@code impact}.
      *
      * @param bounds the machine's sizes, which limit the arguments of the steps
-     * @param end the harm that a program would notice, and any further steps that lead to it; or null
+     * @param impact the harm that a program would notice, and any further steps that lead to it; or null
      */
-    static void checkSteps(Bounds bounds, List<Step> steps, @Nullable Impact end) {
+    static void checkSteps(Bounds bounds, List<Step> steps, @Nullable Impact impact) {
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
         requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
-        if (end != null) {
-            String harm = end.harm().words();
+        if (impact != null) {
+            String harm = impact.harm().words();
             requireValid("harm", harm, CexTextRules.isFreeText(harm, CexLimits.MAX_DESCRIPTION_LENGTH));
-            requireValid("steps", end.steps().toString(), StepReader.canBeReadBack(bounds, end.steps()));
+            requireValid("steps", impact.steps().toString(), StepReader.canBeReadBack(bounds, impact.steps()));
         }
     }
 

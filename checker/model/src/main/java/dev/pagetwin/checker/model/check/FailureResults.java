@@ -74,7 +74,6 @@ public final class FailureResults {
         }
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
-        // The "end" of a counterexample is the harm that a program would see. Add it, so that the sentence can name it.
         Counterexample withHarm = failure.withImpact(Counterexample.Impact.atFailingStep(failure, design));
         String sentence = FailureSentence.of(withHarm);
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))

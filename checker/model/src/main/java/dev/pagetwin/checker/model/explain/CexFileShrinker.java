@@ -48,13 +48,13 @@ public final class CexFileShrinker {
      */
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
-        Impact oldEnd = before.impact();
-        List<Op> oldStepsToHarm = oldEnd == null
+        Impact oldImpact = before.impact();
+        List<Op> oldStepsToHarm = oldImpact == null
                 ? List.of()
-                : oldEnd.steps().stream().map(Counterexample.Step::op).toList();
-        Impact end = Impact.afterFurtherSteps(changed, design, oldStepsToHarm);
-        if (end != null) {
-            return changed.withImpact(end);
+                : oldImpact.steps().stream().map(Counterexample.Step::op).toList();
+        Impact impact = Impact.afterFurtherSteps(changed, design, oldStepsToHarm);
+        if (impact != null) {
+            return changed.withImpact(impact);
         }
         // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
         // a set of operations). The empty set disables no operation.

@@ -145,13 +145,13 @@ public final class CounterexampleDrafts {
                 run,
                 lengthClaim,
                 /* source= */ "pagetwin show --serve");
-        Impact end = Impact.atFailingStep(draft, design);
+        Impact impact = Impact.atFailingStep(draft, design);
         SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
         String title = bug == null ? draft.title() : bug.title();
         Counterexample named = draft.withIdAndTitle(UNNAMED, title).withIdFromSteps();
         return named.withBug(bugId)
-                .withImpact(end)
-                .withDescription(DescriptionDraft.describe(draft.steps(), end), NO_ROOT_CAUSE);
+                .withImpact(impact)
+                .withDescription(DescriptionDraft.describe(draft.steps(), impact), NO_ROOT_CAUSE);
     }
 
     /**

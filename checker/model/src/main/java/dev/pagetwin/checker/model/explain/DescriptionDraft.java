@@ -26,22 +26,22 @@ final class DescriptionDraft {
     /**
      * Describes the steps of a failing run.
      *
-     * @param end the failure's effect on user space, with the further steps that lead to it. If it is not null, those
+     * @param impact the failure's effect on user space, with the steps that lead to it. If it is not null, those
      *     steps are described too, and the last line states the effect
      */
-    static List<String> describe(List<Step> steps, @Nullable Impact end) {
+    static List<String> describe(List<Step> steps, @Nullable Impact impact) {
         List<String> lines = new ArrayList<>();
         int skipped = steps.size() > MAX_STEPS ? steps.size() - LAST_STEPS : 0;
         if (skipped > 0) {
             lines.add("After " + Phrases.count(skipped, "step") + ":");
         }
         lines.addAll(narrate(steps.subList(skipped, steps.size())));
-        if (end != null) {
-            if (!end.steps().isEmpty()) {
-                lines.addAll(narrate(end.steps()));
+        if (impact != null) {
+            if (!impact.steps().isEmpty()) {
+                lines.addAll(narrate(impact.steps()));
             }
             lines.add("");
-            lines.add("In the end " + end.harm().words() + ".");
+            lines.add("In the end " + impact.harm().words() + ".");
         }
         return lines;
     }

@@ -94,10 +94,9 @@ public final class ExhaustiveTraceSimplifier {
                 run,
                 lengthClaim,
                 "exhaustive search");
-        // The end of a counterexample holds the failure's effect on user space.
-        Impact end = Impact.atFailingStep(draft, design);
-        List<String> description = DescriptionDraft.describe(draft.steps(), end);
-        return draft.withImpact(end).withDescription(description, CounterexampleDrafts.NO_ROOT_CAUSE);
+        Impact impact = Impact.atFailingStep(draft, design);
+        List<String> description = DescriptionDraft.describe(draft.steps(), impact);
+        return draft.withImpact(impact).withDescription(description, CounterexampleDrafts.NO_ROOT_CAUSE);
     }
 
     /**

@@ -60,11 +60,11 @@ final class HarmSearch {
      * @param preset the configuration from which random steps are drawn: a machine size and the enabled operations
      */
     public static Counterexample withHarm(Counterexample cex, Design design, Preset preset, Limit limit) {
-        Impact end = new HarmSearch(cex, design).search(preset, limit);
-        return end == null ? cex : cex.withImpact(end);
+        Impact impact = new HarmSearch(cex, design).search(preset, limit);
+        return impact == null ? cex : cex.withImpact(impact);
     }
 
-    /** Returns the {@link Impact} for the counterexample: the further steps and their harm. Null if no harm is known. */
+    /** The {@link Impact} of the counterexample: the further steps and their harm. Null if no harm is known. */
     private @Nullable Impact search(Preset preset, Limit limit) {
         boolean harmsAtOnce = Impact.afterFurtherSteps(cex, design, /* ops= */ List.of()) != null;
         if (harmsAtOnce || replayCounterexample() == null) {
@@ -133,11 +133,11 @@ final class HarmSearch {
         int totalSteps = cex.steps().size() + ops.size();
         ShrinkBudget budget = ReplayCost.shrinkBudget(cex.bounds(), totalSteps).withStop(limit.stop());
         MinimisedRun shrunk = Minimiser.minimise(cex.bounds(), ops, sameHarm, this::runForShrinker, budget);
-        Impact end = Impact.afterFurtherSteps(cex, design, shrunk.run().ops());
-        if (end == null) {
+        Impact impact = Impact.afterFurtherSteps(cex, design, shrunk.run().ops());
+        if (impact == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
-        return end;
+        return impact;
     }
 
     /**
@@ -145,17 +145,17 @@ final class HarmSearch {
      * {@link Divergence} that says that an invariant is broken.
      */
     private Run runForShrinker(List<Op> ops) {
-        Impact end = Impact.afterFurtherSteps(cex, design, ops);
-        if (end == null) {
+        Impact impact = Impact.afterFurtherSteps(cex, design, ops);
+        if (impact == null) {
             List<Result> placeholderResults = Collections.nCopies(ops.size(), Result.OK);
             return new Run(ops, placeholderResults, /* divergence= */ null);
         }
-        List<Op> taken = end.steps().stream().map(Step::op).toList();
+        List<Op> taken = impact.steps().stream().map(Step::op).toList();
         Divergence harm = new Divergence(
                 FailureClass.INVARIANT,
                 /* step= */ taken.size(),
                 /* differences= */ List.of(),
-                /* broken= */ List.of(end.harm().property()));
-        return new Run(taken, end.steps().stream().map(Step::result).toList(), harm);
+                /* broken= */ List.of(impact.harm().property()));
+        return new Run(taken, impact.steps().stream().map(Step::result).toList(), harm);
     }
 }

@@ -40,7 +40,7 @@ public record CexJson(
         @Nullable HarmJson harm,
         String why) {
     public static CexJson of(Counterexample cex) {
-        Counterexample.Impact end = cex.impact();
+        Counterexample.Impact impact = cex.impact();
         return new CexJson(
                 cex.id(),
                 cex.title(),
@@ -54,7 +54,7 @@ public record CexJson(
                 cex.description(),
                 cex.steps().stream().map(StepJson::of).toList(),
                 DivergenceJson.of(cex.divergence()),
-                end == null ? null : HarmJson.of(cex, end),
+                impact == null ? null : HarmJson.of(cex, impact),
                 cex.why());
     }
 
@@ -67,12 +67,12 @@ public record CexJson(
      * @param steps any further steps, after the failing step, that are needed to show the effect
      */
     record HarmJson(int step, String property, String words, List<StepJson> steps) {
-        static HarmJson of(Counterexample cex, Counterexample.Impact end) {
+        static HarmJson of(Counterexample cex, Counterexample.Impact impact) {
             return new HarmJson(
                     cex.allSteps().size(),
-                    end.harm().property(),
-                    end.harm().words(),
-                    end.steps().stream().map(StepJson::of).toList());
+                    impact.harm().property(),
+                    impact.harm().words(),
+                    impact.steps().stream().map(StepJson::of).toList());
         }
     }
 

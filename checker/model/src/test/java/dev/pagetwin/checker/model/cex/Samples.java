@@ -126,11 +126,11 @@ final class Samples {
                 description(),
                 steps,
                 new Divergence(pick(FailureClass.values()), steps.size(), differences(), broken()),
-                random.nextBoolean() ? null : end(bounds),
+                random.nextBoolean() ? null : impact(bounds),
                 random.nextInt(4) == 0 ? "" : text(60));
     }
 
-    private Impact end(Bounds bounds) {
+    private Impact impact(Bounds bounds) {
         List<Step> steps = random.nextBoolean() ? List.of() : steps(bounds);
         return new Impact(steps, HarmReader.read(pick(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
     }

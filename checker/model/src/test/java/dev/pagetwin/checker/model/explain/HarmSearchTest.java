@@ -30,10 +30,10 @@ class HarmSearchTest {
 
     @Test
     void findsTheUserVisibleEffectOfADivergence() throws IOException, CexException {
-        Counterexample.Impact end =
+        Counterexample.Impact impact =
                 Objects.requireNonNull(withHarm("fork-keeps-exclusive", 20_000).impact());
-        assertThat(end.steps()).isNotEmpty();
-        assertThat(end.harm().words()).contains("tags");
+        assertThat(impact.steps()).isNotEmpty();
+        assertThat(impact.harm().words()).contains("tags");
     }
 
     /** A premature VMA or a stale PTE in these bugs has no user-visible effect, however long the run. */

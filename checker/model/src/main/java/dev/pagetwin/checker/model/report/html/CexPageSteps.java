@@ -76,13 +76,13 @@ final class CexPageSteps {
         }
         addHeadingAbove(stepCount, "The check of progress goes on:");
 
-        // cex.end() has the third group of steps, and the harm that the program suffers after them.
-        Counterexample.Impact end = cex.impact();
-        if (end != null && !end.steps().isEmpty()) {
+        // cex.impact() has the third group of steps, and the harm that the program suffers after them.
+        Counterexample.Impact impact = cex.impact();
+        if (impact != null && !impact.steps().isEmpty()) {
             int first = steps.size();
-            end.steps().forEach(this::addPassingStep);
+            impact.steps().forEach(this::addPassingStep);
             addHeadingAbove(first, "The program sees it after these steps:");
-            steps.get(steps.size() - 1).put("remark", end.harm().words());
+            steps.get(steps.size() - 1).put("remark", impact.harm().words());
         }
     }
 
