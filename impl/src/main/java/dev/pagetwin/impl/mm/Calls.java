@@ -14,9 +14,9 @@ import dev.pagetwin.spec.id.ZapReason;
  * without interruption. Between its steps, the call keeps its local variables here. {@code mm} is the number of an
  * address space, and addresses are page numbers.
  *
- * <p>For example, {@link #recordFork} records the child and the next PTE to copy. Each later step of the fork reads them with
- * {@link #child} and {@link #va}, copies that PTE, and records the address of the following PTE. After the last PTE, it
- * calls {@link #end} instead.
+ * <p>For example, {@link #recordFork} records the child and the next PTE to copy. Each later step of the fork reads
+ * them with {@link #child} and {@link #va}, copies that PTE, and records the address of the following PTE. After the
+ * last PTE, it calls {@link #end} instead.
  *
  * <p>Each field is an array indexed by address space. The kinds of call share the fields, like the members of a C
  * union. So each kind has a section below, with one method that writes its fields, and the queries that read them back.

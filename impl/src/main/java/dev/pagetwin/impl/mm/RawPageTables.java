@@ -286,8 +286,8 @@ public abstract class RawPageTables {
      * Searches {@link #words} from the index {@code from} to the index {@code last} for a PTE of a wanted kind. Returns
      * its index, or {@code last + 1} if there is none.
      *
-     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#NON_EMPTY_MASK} means any non-empty
-     *     PTE
+     * @param kinds a bit mask with bit number k set if the kind k is wanted; {@link PteCounts#NON_EMPTY_MASK} means any
+     *     non-empty PTE
      */
     final int firstOfKinds(int from, int last, int kinds) {
         int index = counts.skipEmptyBlocks(from, last, kinds);

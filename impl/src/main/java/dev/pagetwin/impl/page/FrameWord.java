@@ -76,8 +76,8 @@ public final class FrameWord {
     }
 
     /**
-     * Whether fork can share the page by simply applying {@link #afterSharing}: the page has order 0 and the required flags,
-     * and both counts are below 128.
+     * Whether fork can share the page by simply applying {@link #afterSharing}: the page has order 0 and the required
+     * flags, and both counts are below 128.
      */
     public static boolean canShare(long word, long requiredFlags) {
         return matches(word, /* mustBeSet= */ requiredFlags, /* mustBeClear= */ FrameWords.ORDER | COUNT_TOP_BITS);

@@ -28,7 +28,7 @@ public abstract class ContpteUnderTest extends ContpteTables {
      */
     protected final void clearYoungAndCheckAnswer(int mm, int va, int count, BooleanSupplier clearYoung) {
         int last = va + count - 1;
-        // The range, widened to whole folded blocks. This reads words() directly, because each call of word() would
+        // The range, widened to whole folded blocks. This reads words() directly, since each readRaw() would
         // give a racing CPU a chance to run.
         int widenedStart = PteCodec.isCont(words()[at(mm, va)]) ? blockStart(va) : va;
         int widenedEnd = PteCodec.isCont(words()[at(mm, last)]) ? blockStart(last) + blockSize : last + 1;

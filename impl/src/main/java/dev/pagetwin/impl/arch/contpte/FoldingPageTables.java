@@ -16,8 +16,8 @@ import dev.pagetwin.spec.id.PfnNo;
  * one folio, with equal attributes. To <em>unfold</em> it is to clear the bit in all its PTEs.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. A <em>word</em> is a PTE as
- * it is stored, and the inherited {@link #readRaw} reads it. Many protected methods are very small, so that a test of the
- * checker can plant a bug by overriding one decision.
+ * it is stored, and the inherited {@link #readRaw} reads it. Many protected methods are very small, so that a test of
+ * the checker can plant a bug by overriding one decision.
  */
 public abstract class FoldingPageTables extends PageTables {
     /** {@code CONT_PTES}: the number of PTEs in a block, a power of two. */

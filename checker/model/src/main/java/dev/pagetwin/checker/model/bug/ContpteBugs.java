@@ -146,7 +146,6 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldEnds(int mm, int va, int count) {
-                            // block() is the number of PTEs in a block.
                             if (count < ptesPerContBlock()) {
                                 super.unfoldEnds(mm, va, count);
                             }

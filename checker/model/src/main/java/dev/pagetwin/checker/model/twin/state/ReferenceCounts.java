@@ -72,7 +72,6 @@ public final class ReferenceCounts {
         Machine m = Machine.boot(bounds);
         for (Pfn page : pages) {
             boolean hasStorageBlock = m.managed() && m.taggable(page);
-            // block() is the block that stores the page's tags.
             storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NO_BLOCK;
             Pfn blockContainingFrame = m.blockAround(page);
             blockStarts.set(page.index(), Objects.equals(page, blockContainingFrame));
