@@ -161,7 +161,7 @@ public record ContpteBlocks(
 
     /** {@code set_ptes}, for a PTE that does not become part of a folded block. */
     public void set(Address address) {
-        held.put(address, heldAt(address).withCont(false)); // pte_mknoncont: clearBlock has left PTE_CONT in the value
+        held.put(address, heldAt(address).withCont(false)); // strip PTE_CONT, which clearBlock has left (pte_mknoncont)
         install(address);
     }
 

@@ -61,7 +61,7 @@ class InvariantIndependenceTest {
             Map.entry("Offset", "plus"),
             // These say what a step asks for.
             Map.entry("Ops", "kindOf"),
-            Map.entry("Raced", "without"),
+            Map.entry("Raced", "withoutRace"),
             Map.entry("HeapTags", "of"),
             Map.entry("TagSpan", "first end"));
 

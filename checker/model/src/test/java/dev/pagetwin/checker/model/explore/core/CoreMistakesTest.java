@@ -102,7 +102,7 @@ public class CoreMistakesTest {
                 // A block is taken for tags while it holds data.
                 Arguments.of("op/tagstorage/Storage", "? null : BLOCK_IN_USE", "? null : null", "tiny-storage-alloc"),
                 // A reservation ends after the first of its blocks.
-                Arguments.of("op/tagstorage/Storage", "next < blocks.size()", "next < 0", "tiny-storage-alloc-large"),
+                Arguments.of("op/tagstorage/Storage", "nextIndex < blocks.size()", "false", "tiny-storage-alloc-large"),
                 // The allocator hands out a block that holds tags.
                 Arguments.of("op/shared/Folios", "m.unavailableForData(page.plus(i))", "false", "tiny-storage-alloc"),
                 // mprotect makes a tagged PTE valid before its page has storage.
