@@ -53,7 +53,7 @@ public final class HangDetector {
 
     private HangDetector() {}
 
-    /** Aborts a hook that does not return. */
+    /** Aborts a hook that does not return, or that misbehaves in another way, such as by allocating too much. */
     public static final class Hang extends AssertionError {
         private static final long serialVersionUID = 1L;
 
@@ -81,6 +81,7 @@ public final class HangDetector {
 
     /** Resets the budget for a new step on a machine of this size. */
     public static void resetBudget(Geometry geometry) {
+        // A page may be in a frame or in a swap slot.
         long pages = (long) geometry.slots() + geometry.frames();
         long perPage = (long) PER_GRANULE * geometry.granules() + PER_PAIR_OF_PAGES * pages;
         ofThread().reset(Math.min(MIN_BUDGET + pages * perPage, MAX_BUDGET));
@@ -133,13 +134,13 @@ public final class HangDetector {
         return remainingBudget < 0;
     }
 
-    /** Aborts a hook that would run or wait for ever. */
+    /** Aborts a hook that would run or wait for ever. Always throws, like {@link #abort}. */
     public static RuntimeException abortAsHang() {
         return abortAsFailure("does not return from");
     }
 
     /**
-     * Aborts the hook as a failure.
+     * Aborts the hook with a {@link Hang} that has another message. Always throws, like {@link #abort}.
      *
      * @param problem the start of the message, such as "does not return from". The hook's name is appended
      */

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
 import dev.pagetwin.checker.model.guard.LockRules.Order;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -82,6 +83,21 @@ final class LockOrderGraph {
             }
         }
         return false;
+    }
+
+    /**
+     * A phrase "B under A" for each order of a cycle. B is the lock that the order waits for. A is the lock that it
+     * holds, and that the order before it in the cycle waits for.
+     */
+    static List<String> describeCycle(List<Order> cycle, Function<LockAcquisition, String> describe) {
+        List<String> phrases = new ArrayList<>();
+        Order previous = cycle.get(cycle.size() - 1);
+        for (Order order : cycle) {
+            LockAcquisition outer = order.findHeld(previous.next().lock());
+            phrases.add(describe.apply(order.next()) + (outer == null ? "" : " under " + describe.apply(outer)));
+            previous = order;
+        }
+        return phrases;
     }
 
     void add(Order order) {

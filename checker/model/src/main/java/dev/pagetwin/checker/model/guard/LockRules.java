@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that the design takes a lock
- * while it holds others, this class records an {@link Order}: the held locks and the new lock. If the recorded orders
- * form a cycle in the {@link LockOrderGraph}, that is a violation. A trylock never waits, so it records no order.
+ * while it holds others, this class records an {@link Order}. If it takes B under A, and later A under B, the orders
+ * form a cycle, and that is a violation. A trylock never waits, so it records no order.
  *
  * <p>Not thread-safe.
  */
@@ -26,7 +26,10 @@ public final class LockRules {
     /** The locks that are held now, the outermost first. */
     private final List<LockAcquisition> held = new ArrayList<>();
 
+    /** The orders that were recorded so far. */
     private final LockOrderGraph orderGraph = new LockOrderGraph();
+
+    /** For each lock, its <em>outer locks</em>: those that have always been held while it was held. */
     private final OuterLocks outerLocks = new OuterLocks();
 
     /** Names a lock and the line that took it, for messages. */
@@ -60,8 +63,8 @@ public final class LockRules {
         private final DesignPromise promise;
 
         /**
-         * For a wrong order, one phrase such as "B under A" for each order of the cycle. The first phrase is about the
-         * running hook. Empty for any other violation.
+         * For a wrong order, a phrase such as "B under A" for the new order, and then one for each earlier order that
+         * conflicts with it. Empty for any other violation.
          */
         private final transient List<String> cycle;
 
@@ -110,66 +113,54 @@ public final class LockRules {
      * @throws Violation if earlier hooks have taken the locks in the opposite order
      */
     public void acquire(LockAcquisition next, boolean waits) {
-        // Taking a lock that this task holds already records no order.
-        boolean waitsUnderOtherLocks = waits && !held.isEmpty() && !holds(next.lock());
-        if (waitsUnderOtherLocks && !orderGraph.contains(held, next)) {
-            Order newOrder = new Order(List.copyOf(held), next);
-            List<Order> cycle = orderGraph.findCycle(newOrder);
-            if (cycle != null) {
-                throw wrongOrder(cycle);
-            }
-            orderGraph.add(newOrder);
+        // Taking a lock that is held already records no order.
+        if (waits && !held.isEmpty() && !holds(next.lock())) {
+            checkAndRecordOrder(next);
         }
         outerLocks.noteAcquisition(next.lock(), held);
+        // If the test was pretending that another CPU holds this lock, it now stops doing so.
         BusyLock.noteAcquisition(next.lock());
         held.add(next);
     }
 
-    /**
-     * Decides whether a trylock fails, and remembers a failure for {@link #hasTrylockFailed}. A trylock fails only if the
-     * test has asked {@link BusyLock} to pretend that another CPU holds the lock. Even then it succeeds in these cases,
-     * where no other CPU could hold the lock:
-     *
-     * <ul>
-     *   <li>No hook has taken the lock yet, so it may have just been created.
-     *   <li>This task holds it already.
-     *   <li>This task exclusively holds an <em>outer lock</em>: one that has always been held while the wanted lock
-     *       was.
-     * </ul>
-     */
-    public boolean isBusy(LockAcquisition wanted) {
-        if (!outerLocks.wasEverTaken(wanted.lock())) {
-            return false;
+    private void checkAndRecordOrder(LockAcquisition next) {
+        if (orderGraph.contains(held, next)) {
+            return;
         }
-        boolean othersAreExcluded = holds(wanted.lock()) || holdsOuterLockExclusively(wanted.lock());
-        boolean isBusy = !othersAreExcluded && BusyLock.failsTrylock(wanted.lock(), () -> describe.apply(wanted));
-        hasTrylockFailed |= isBusy;
-        return isBusy;
+        Order newOrder = new Order(List.copyOf(held), next);
+        List<Order> cycle = orderGraph.findCycle(newOrder);
+        if (cycle != null) {
+            List<String> phrases = LockOrderGraph.describeCycle(cycle, describe);
+            String earlierOrders = String.join(", and ", phrases.subList(1, phrases.size()));
+            String message = "takes " + phrases.get(0) + ", but earlier took " + earlierOrders;
+            throw new Violation(DesignPromise.LOCK_ORDER, message, phrases);
+        }
+        orderGraph.add(newOrder);
     }
 
-    private boolean holdsOuterLockExclusively(Object inner) {
-        return holdsAny(taken -> !taken.shared() && outerLocks.isOuterLockOf(taken.lock(), inner));
+    /**
+     * Decides whether a trylock fails, and remembers a failure for {@link #hasTrylockFailed}. A trylock fails only if
+     * the test has asked {@link BusyLock} to pretend that another CPU holds the lock, and that would be possible.
+     */
+    public boolean isBusy(LockAcquisition wanted) {
+        boolean fails = couldAnotherCpuHold(wanted.lock())
+                && BusyLock.failsTrylock(wanted.lock(), () -> describe.apply(wanted));
+        hasTrylockFailed |= fails;
+        return fails;
+    }
+
+    private boolean couldAnotherCpuHold(Object lock) {
+        // A lock that no hook has taken yet may have just been created.
+        if (!outerLocks.wasEverTaken(lock) || holds(lock)) {
+            return false;
+        }
+        // Another CPU would have to hold the outer locks too, which it cannot if the design holds one exclusively.
+        return !holdsAny(taken -> !taken.shared() && outerLocks.isOuterLockOf(taken.lock(), lock));
     }
 
     /** Whether a trylock has ever failed. If so, the design may have deferred work, such as freeing memory. */
     public boolean hasTrylockFailed() {
         return hasTrylockFailed;
-    }
-
-    /** Describes a cycle, as in "takes B under A, but earlier took A under B". */
-    private Violation wrongOrder(List<Order> cycle) {
-        List<String> parts = new ArrayList<>();
-        // Each order gets a phrase "B under A". B is the lock that this order waits for, and A is the lock that the
-        // previous order of the cycle waits for. The cycle wraps around, so the last order precedes the first.
-        Order waiter = cycle.get(cycle.size() - 1);
-        for (Order order : cycle) {
-            LockAcquisition outer = order.findHeld(waiter.next().lock());
-            parts.add(describe.apply(order.next()) + (outer == null ? "" : " under " + describe.apply(outer)));
-            waiter = order;
-        }
-        String message =
-                "takes " + parts.get(0) + ", but earlier took " + String.join(", and ", parts.subList(1, parts.size()));
-        return new Violation(DesignPromise.LOCK_ORDER, message, parts);
     }
 
     /** Notes that a lock is released once. Returns false if it was not held. */

@@ -25,7 +25,10 @@ public final class ThrowSites {
     /** How many stack frames are shown for an exception of the reference implementation. */
     private static final int IMPLEMENTATION_FRAMES = 4;
 
-    /** Where each exception was last thrown. The key is its {@link ExceptionText#stableText}, which no JIT alters. */
+    /**
+     * Where each exception was last thrown. The key is its {@link ExceptionText#stableText}, a text that is the same
+     * with and without JIT compilation.
+     */
     private static final Map<String, ThrowSite> LAST_SITES = new ConcurrentHashMap<>();
 
     /**

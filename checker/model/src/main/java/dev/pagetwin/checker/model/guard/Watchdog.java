@@ -34,7 +34,7 @@ public final class Watchdog {
     /** The CPU time that one step may spend in one method of the implementation. */
     public static final int MAX_SECONDS = 10;
 
-    /** The start of the message for an endless loop. */
+    /** The start of the message for an endless loop. The method and its file follow. */
     public static final String ENDLESS = "does not return from ";
 
     private static final long MILLIS_PER_SAMPLE = 500;
@@ -46,33 +46,34 @@ public final class Watchdog {
     private final Map<Thread, WatchedStep> currentSteps = new ConcurrentHashMap<>();
 
     /** What the samples so far have shown of each thread. Only the thread that has called {@link #watch} uses this. */
-    private final Map<Thread, StackSample> samples = new HashMap<>();
+    private final Map<Thread, Stay> stays = new HashMap<>();
 
     /** One step, which knows how to report that it hangs. */
     public interface WatchedStep {
         /**
          * Ends the check by throwing, because the step is stuck in the method of the frame {@code loop}.
          *
-         * @throws RuntimeException an {@code UnshrunkFailure} (a failure whose steps are not minimised), if the steps
-         *     and their design are known
+         * @throws RuntimeException if the steps so far and their design are known, an {@code UnshrunkFailure}, which
+         *     reports those steps without minimising them
          */
         void giveUp(StackTraceElement loop);
     }
 
     /**
-     * Where a thread has stayed during its latest samples.
+     * Where a thread has stayed during its latest samples. If its stack was {@code a, b, c} and then {@code a, b, d},
+     * it has stayed in {@code a, b}.
      *
      * @param frames the methods that were on its stack in all those samples, outermost first
-     * @param sinceNanos the thread's CPU time at the first of those samples
+     * @param startCpuNanos the thread's CPU time at the first of those samples
      */
-    private record StackSample(WatchedStep step, List<StackTraceElement> frames, long sinceNanos) {}
+    private record Stay(WatchedStep step, List<StackTraceElement> frames, long startCpuNanos) {}
 
     private Watchdog() {}
 
     /**
      * Runs a check under a new watchdog, and returns its result or throws what it throws.
      *
-     * @throws RuntimeException an {@code UnshrunkFailure}, if a step does not return
+     * @throws RuntimeException from {@link WatchedStep#giveUp}, if a step does not return
      * @throws IllegalStateException if the caller is interrupted
      */
     public static <T extends Object> T watch(Supplier<T> work) {
@@ -117,32 +118,36 @@ public final class Watchdog {
 
     private void sampleAllThreads() {
         currentSteps.keySet().removeIf(thread -> !thread.isAlive());
-        samples.keySet().retainAll(currentSteps.keySet());
+        stays.keySet().retainAll(currentSteps.keySet());
         currentSteps.forEach(this::sampleThread);
     }
 
     @SuppressWarnings("deprecation") // Java 17 has no Thread.threadId()
     private void sampleThread(Thread thread, WatchedStep step) {
-        long nanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
-        List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
-        // Put the outermost frame first.
-        Collections.reverse(frames);
-        StackSample previous = samples.get(thread);
-        List<StackTraceElement> unchangedFrames =
-                previous == null ? List.of() : commonPrefix(previous.frames(), frames);
-        StackTraceElement loop = innermostOfImplementation(unchangedFrames);
-        if (previous == null || previous.step() != step || loop == null) {
-            // The thread is in a new step, or has not stayed in a method of the implementation. Restart its clock.
-            samples.put(thread, new StackSample(step, frames, nanos));
-        } else if (nanos - previous.sinceNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
-            samples.put(thread, new StackSample(step, unchangedFrames, previous.sinceNanos()));
+        long cpuNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
+        List<StackTraceElement> stack = stackOutermostFirst(thread);
+        Stay stay = stays.get(thread);
+        if (stay == null || stay.step() != step) {
+            // The thread is in a new step. Restart its clock.
+            stays.put(thread, new Stay(step, stack, cpuNanos));
+            return;
+        }
+        List<StackTraceElement> unchangedFrames = commonPrefix(stay.frames(), stack);
+        StackTraceElement suspect = innermostOfImplementation(unchangedFrames);
+        if (suspect == null) {
+            // The thread has not stayed in a method of the implementation. Restart its clock.
+            stays.put(thread, new Stay(step, stack, cpuNanos));
+        } else if (cpuNanos - stay.startCpuNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
+            stays.put(thread, new Stay(step, unchangedFrames, stay.startCpuNanos()));
         } else {
-            step.giveUp(loop);
+            step.giveUp(suspect);
         }
     }
 
-    private static boolean isInDesignOrChecker(StackTraceElement frame) {
-        return CodeOrigin.isInDesign(frame) || frame.getClassName().startsWith("dev.pagetwin.checker.");
+    private static List<StackTraceElement> stackOutermostFirst(Thread thread) {
+        List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
+        Collections.reverse(frames);
+        return frames;
     }
 
     /** The outermost frames in which two stacks are in the same methods. */
@@ -170,5 +175,9 @@ public final class Watchdog {
             }
         }
         return innermost;
+    }
+
+    private static boolean isInDesignOrChecker(StackTraceElement frame) {
+        return CodeOrigin.isInDesign(frame) || frame.getClassName().startsWith("dev.pagetwin.checker.");
     }
 }

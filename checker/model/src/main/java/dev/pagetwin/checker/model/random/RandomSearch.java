@@ -39,9 +39,11 @@ public final class RandomSearch {
 
     private final RunSchedule schedule;
     private final BatchWorkers workers;
+
+    /** What the runs so far have exercised. It also counts their steps. */
     private final Coverage coverage = new Coverage();
 
-    /** The totals so far, by the name of the preset. */
+    /** The totals so far, as the rows of a report, by the name of the preset. */
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
 
     private Consumer<FailingRun> onUnwanted = failure -> {};
@@ -136,9 +138,9 @@ public final class RandomSearch {
             long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         long stepsBefore = coverage.steps();
         // The first round ignores the time limit, which the replays may have used up already.
-        boolean forcesFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
-        while (forcesFirstRound || !limit.isReached(coverage.steps() - stepsBefore)) {
-            forcesFirstRound = false;
+        boolean mustRunFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
+        while (mustRunFirstRound || !limit.isReached(coverage.steps() - stepsBefore)) {
+            mustRunFirstRound = false;
             long stepsSpent = coverage.steps() - stepsBefore;
             List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
             for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {

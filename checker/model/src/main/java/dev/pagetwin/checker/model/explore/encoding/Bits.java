@@ -10,10 +10,10 @@ public class Bits {
     /** The bits of a word. */
     public static final int BITS_PER_WORD = 64;
 
-    /** A shift by this turns a bit offset into a word index. */
+    /** {@code bitOffset >> WORD_SHIFT} is {@code bitOffset / 64}, the index of the bit's word. */
     private static final int WORD_SHIFT = 6;
 
-    /** Masks the part of a bit offset that lies within its word. */
+    /** {@code bitOffset & BIT_IN_WORD} is {@code bitOffset % 64}, the bit's place in its word. */
     private static final int BIT_IN_WORD = BITS_PER_WORD - 1;
 
     // Odd multipliers with well-mixed bits, for the hash.
@@ -23,7 +23,7 @@ public class Bits {
     private long[] words = new long[8];
 
     /** A copy of the word that is being filled. {@link #put} adds to it, and then stores it in {@link #words}. */
-    private long tail;
+    private long lastWord;
 
     private int length;
     private int readPosition;
@@ -35,7 +35,7 @@ public class Bits {
 
     /** Resets the string for writing. */
     public void clear() {
-        tail = 0;
+        lastWord = 0;
         length = 0;
         readPosition = 0;
     }
@@ -43,11 +43,10 @@ public class Bits {
     /** Appends a value of {@code width} bits, at most 64. Its higher bits must be 0. */
     public final void put(long value, int width) {
         int start = length;
-        // Java takes a shift distance modulo 64, so this shifts by the offset within the word.
-        tail |= value << start;
-        words[start >> WORD_SHIFT] = tail;
-        length = start + width;
         int usedInWord = start & BIT_IN_WORD;
+        lastWord |= value << usedInWord;
+        words[start >> WORD_SHIFT] = lastWord;
+        length = start + width;
         if (usedInWord + width >= BITS_PER_WORD) {
             beginWord(value, usedInWord);
         }
@@ -62,8 +61,8 @@ public class Bits {
         if (length >> WORD_SHIFT == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
         }
-        tail = used == 0 ? 0 : value >>> (BITS_PER_WORD - used);
-        words[length >> WORD_SHIFT] = tail;
+        lastWord = used == 0 ? 0 : value >>> (BITS_PER_WORD - used);
+        words[length >> WORD_SHIFT] = lastWord;
     }
 
     /** Like {@link #put}, but throws if the value is too wide. Otherwise two states could get the same encoding. */

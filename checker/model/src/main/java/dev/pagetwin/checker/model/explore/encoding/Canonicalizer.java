@@ -12,35 +12,41 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * This class gives such states the same <em>canonical</em> encoding, so the search visits only one of them. The
  * encoding still describes the whole state, so states that really differ keep different encodings.
  *
- * <ol>
- *   <li>The address spaces are sorted by a hash of their contents. If some hashes are equal, several orders are sorted,
- *       and steps 2 and 3 run for each of them.
- *   <li>{@link FrameAndSlotNumbering} numbers the frames and slots.
- *   <li>The state is encoded with the new ids. The lexicographically smallest of these encodings is the canonical one.
- * </ol>
+ * <p>It encodes the state with several choices of new ids, and picks the encoding that sorts first. To keep the choices
+ * few, it orders the address spaces by a hash of their contents. So several orders are tried only if hashes are equal.
+ * For each such order, the frames and slots are renumbered in one of two ways:
  *
- * <p>With large folios, several swap devices or dynamic tag storage, a frame or slot cannot take just any number. For
- * example, the frames of a folio must stay adjacent. Step 2 then tries each valid permutation instead, as listed by
- * {@link FolioPermutations}. Virtual addresses and file offsets are never renumbered, because the kernel walks a range
- * in ascending order.
+ * <ul>
+ *   <li>If any frame or slot may take any id, {@link FrameAndSlotNumbering} computes a single numbering.
+ *   <li>Otherwise every numbering that {@link FolioPermutations} allows is tried. For example, the frames of a large
+ *       folio must stay adjacent.
+ * </ul>
+ *
+ * <p>Virtual addresses and file offsets are never renumbered, because the kernel walks a range in ascending order.
  */
 public final class Canonicalizer {
+    private static final BitSet NO_KINDS = new BitSet();
+
+    /** The state, still with its old ids. */
     private final StateSections sections;
+
+    /** The choice of new ids that is being tried. */
     private final Renumbering renumbering;
-    private final FrameAndSlotNumbering frameAndSlotNumbering;
+
+    /** All orders of the address spaces. */
     private final int[][] mmPermutations;
-
-    /** Whether step 2 tries all permutations in the two lists below. If false, the lists are empty. */
-    private final boolean triesAllPermutations;
-
-    private final List<int[]> framePermutations;
-    private final List<int[]> slotPermutations;
 
     /** For each address space of the current state, the hash of its contents. */
     private final long[] mmHashes;
 
-    /** The kinds of id that were passed to {@link #canonicalEncodingKeepingIds}. Empty by default. */
-    private BitSet kindsStoredByDesign = new BitSet();
+    /** Whether any frame or slot may take any id. */
+    private final boolean areIdsUnrestricted;
+
+    private final FrameAndSlotNumbering frameAndSlotNumbering;
+
+    // The allowed numberings. These lists are empty if the ids are unrestricted.
+    private final List<int[]> framePermutations;
+    private final List<int[]> slotPermutations;
 
     private Bits smallestEncoding = new Bits();
     private Bits currentEncoding = new Bits();
@@ -53,9 +59,9 @@ public final class Canonicalizer {
         this.mmPermutations = Permutations.all(bounds.mms()).toArray(int[][]::new);
         boolean hasLargeFolios = bounds.order() > 0;
         boolean hasTagStorageRegions = !bounds.regions().isEmpty();
-        this.triesAllPermutations = hasLargeFolios || bounds.devices() > 1 || hasTagStorageRegions;
-        this.framePermutations = triesAllPermutations ? FolioPermutations.frames(bounds) : List.of();
-        this.slotPermutations = triesAllPermutations ? FolioPermutations.slots(bounds) : List.of();
+        this.areIdsUnrestricted = !hasLargeFolios && bounds.devices() <= 1 && !hasTagStorageRegions;
+        this.framePermutations = areIdsUnrestricted ? List.of() : FolioPermutations.frames(bounds);
+        this.slotPermutations = areIdsUnrestricted ? List.of() : FolioPermutations.slots(bounds);
         this.mmHashes = new long[bounds.mms()];
     }
 
@@ -66,6 +72,17 @@ public final class Canonicalizer {
      *     encoding. Null in a search of the specification alone
      */
     public Bits canonicalEncoding(@Nullable HiddenState hidden) {
+        return canonicalEncodingKeepingIds(NO_KINDS, hidden);
+    }
+
+    /**
+     * Like {@link #canonicalEncoding}, but appends the old ids of some kinds, so that states which differ in those ids
+     * stay different. This is needed if the code under test stores such ids, say PFNs, in its own data structures,
+     * where this class cannot renumber them.
+     *
+     * @param keptKinds a set of {@link IdKinds}
+     */
+    public Bits canonicalEncodingKeepingIds(BitSet keptKinds, @Nullable HiddenState hidden) {
         sections.setHiddenState(hidden);
         frameAndSlotNumbering.findSlotsAndMigrationPartners();
         for (int mm = 0; mm < mmHashes.length; mm++) {
@@ -77,26 +94,14 @@ public final class Canonicalizer {
                 continue;
             }
             renumbering.setPermutation(IdKinds.MM, mmPermutation);
-            if (triesAllPermutations) {
-                tryEachFrameAndSlotPermutation();
-            } else {
+            if (areIdsUnrestricted) {
                 frameAndSlotNumbering.assignAll();
-                encodeAndKeepIfSmallest();
+                encodeAndKeepIfSmallest(keptKinds);
+            } else {
+                tryEachFrameAndSlotPermutation(keptKinds);
             }
         }
         return smallestEncoding;
-    }
-
-    /**
-     * Like {@link #canonicalEncoding}, but states that differ in certain kinds of id get different encodings. A
-     * <em>design</em>, the user's own code for saving tags, may need this. If it stores PFNs, say, in its own data
-     * structures, this class cannot renumber them there. So the original ids of that kind are appended to the encoding.
-     *
-     * @param storedKinds the {@link IdKinds} that the design stores
-     */
-    public Bits canonicalEncodingKeepingIds(BitSet storedKinds, HiddenState hidden) {
-        kindsStoredByDesign = storedKinds;
-        return canonicalEncoding(hidden);
     }
 
     /** Whether the hashes of the address spaces are ascending when they are taken in this order. */
@@ -109,20 +114,20 @@ public final class Canonicalizer {
         return true;
     }
 
-    private void tryEachFrameAndSlotPermutation() {
+    private void tryEachFrameAndSlotPermutation(BitSet keptKinds) {
         for (int[] frames : framePermutations) {
             renumbering.setPermutation(IdKinds.PAGE, frames);
             for (int[] slots : slotPermutations) {
                 renumbering.setPermutation(IdKinds.SLOT, slots);
-                encodeAndKeepIfSmallest();
+                encodeAndKeepIfSmallest(keptKinds);
             }
         }
     }
 
-    private void encodeAndKeepIfSmallest() {
+    private void encodeAndKeepIfSmallest(BitSet keptKinds) {
         currentEncoding.clear();
         sections.copyRenumbered(renumbering, currentEncoding);
-        appendOldIdsStoredByDesign();
+        appendOldIds(keptKinds);
         boolean isFirstEncoding = smallestEncoding.words() == 0;
         if (isFirstEncoding || currentEncoding.sortsBefore(smallestEncoding)) {
             // Swapping the two buffers saves a copy.
@@ -132,8 +137,8 @@ public final class Canonicalizer {
         }
     }
 
-    private void appendOldIdsStoredByDesign() {
-        for (int kind = kindsStoredByDesign.nextSetBit(0); kind >= 0; kind = kindsStoredByDesign.nextSetBit(kind + 1)) {
+    private void appendOldIds(BitSet kinds) {
+        for (int kind = kinds.nextSetBit(0); kind >= 0; kind = kinds.nextSetBit(kind + 1)) {
             for (int oldId : renumbering.oldIds(kind)) {
                 currentEncoding.put(oldId, Short.SIZE);
             }

@@ -3,126 +3,113 @@ package dev.pagetwin.checker.model.explore.encoding;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
  * Lists the valid ways to renumber page frames or swap slots. The exhaustive search renumbers them to recognise states
- * that differ only in their numbering (symmetry reduction). A permutation is an array of <em>ids</em>, that is, of
- * frame or slot numbers. The identity comes first in each list.
+ * that differ only in their numbering (symmetry reduction).
  *
- * <p>Two rules limit the permutations:
- *
- * <ul>
- *   <li>Ids move only in aligned <em>groups</em> of the largest folio size, which keeps large folios aligned and
- *       contiguous. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
- *       {@code [2, 3, 0, 1]}. A trailing partial group stays in place.
- *   <li>Each group has a <em>class</em>, and only groups of the same class may change places. For example, the class of
- *       a group of slots is the number of its swap device.
- * </ul>
+ * <p>Large folios must stay aligned and contiguous. So frames and slots move only in aligned <em>blocks</em> of the
+ * largest folio size. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
+ * {@code [2, 3, 0, 1]}. A partial block at the end stays in place. The identity comes first in each list.
  */
 public final class FolioPermutations {
     /**
-     * The limit on the number of permutations, because the search encodes each state once per permutation. If permuting
-     * the groups of a class would exceed the limit, those groups stay in place.
+     * The limit on the number of permutations, because the search encodes each state once per permutation. Blocks stay
+     * in place if permuting them would exceed the limit.
      */
     private static final int MAX_PERMUTATIONS = 24;
-
-    /** Without dynamic tag storage, all groups of frames have this one class. */
-    private static final int CLASS_OF_ALL_FRAMES = 0;
 
     private FolioPermutations() {}
 
     /**
-     * The permutations of frames. With dynamic tag storage, the tags of each frame lie in a fixed page of RAM. Two
-     * groups may then change places only if their tags lie in the same page.
+     * The permutations of frames. Normally any two blocks may change places. But with dynamic tag storage, the tags of
+     * each frame lie in a fixed page of RAM. Two blocks may then change places only if one page holds all their tags.
      */
     public static List<int[]> frames(Bounds bounds) {
-        return permuteGroups(
-                bounds.pages(),
-                bounds.order(),
-                first -> bounds.regions().isEmpty() ? CLASS_OF_ALL_FRAMES : tagPageOfGroup(bounds, first));
+        int blockSize = 1 << bounds.order();
+        List<Integer> blockStarts = blockStarts(bounds.pages(), blockSize);
+        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
+        Collection<List<Integer>> groups =
+                hasDynamicTagStorage ? groupByTagPage(blockStarts, blockSize, bounds) : List.of(blockStarts);
+        return permuteWithinGroups(groups, blockSize, bounds.pages());
     }
 
-    /**
-     * The permutations of slots. Each slot stays on its swap device, and a group that spans two devices stays in place.
-     */
-    public static List<int[]> slots(Bounds bounds) {
-        int perDevice = bounds.slots() / bounds.devices();
-        int groupSize = 1 << bounds.order();
-        return permuteGroups(bounds.slots(), bounds.order(), first -> {
-            int offsetOnDevice = first % perDevice;
-            int device = first / perDevice;
-            boolean liesOnOneDevice = offsetOnDevice + groupSize <= perDevice;
-            return liesOnOneDevice ? device : immovableClass(first);
-        });
-    }
-
-    /**
-     * A class that contains only the group starting at {@code first}, so that this group never moves. It is negative,
-     * so it cannot equal the number of a device or a page.
-     */
-    private static int immovableClass(int first) {
-        return -1 - first;
-    }
-
-    /**
-     * The class of the group of frames that starts at {@code first}: the PFN of the page that holds all its tags. If
-     * there is no such page, the group cannot move.
-     */
-    private static int tagPageOfGroup(Bounds bounds, int first) {
-        int last = first + (1 << bounds.order()) - 1;
-        for (Region region : bounds.regions()) {
-            if (region.holds(first, 1 << bounds.order()) && region.tagPage(first) == region.tagPage(last)) {
-                return region.tagPage(first);
+    /** Groups the blocks by the page that holds their tags. Leaves a block out if no single page does. */
+    private static Collection<List<Integer>> groupByTagPage(List<Integer> blockStarts, int blockSize, Bounds bounds) {
+        Map<Integer, List<Integer>> blocksByTagPage = new TreeMap<>();
+        for (int first : blockStarts) {
+            int last = first + blockSize - 1;
+            for (Region region : bounds.regions()) {
+                if (region.holds(first, blockSize) && region.tagPage(first) == region.tagPage(last)) {
+                    blocksByTagPage
+                            .computeIfAbsent(region.tagPage(first), key -> new ArrayList<>())
+                            .add(first);
+                    break;
+                }
             }
         }
-        return immovableClass(first);
+        return blocksByTagPage.values();
     }
 
     /**
-     * The permutations of {@code count} ids in groups of 2^order.
-     *
-     * @param classOf gives the class of a group from its first id
+     * The permutations of slots. Each slot stays on its swap device, and a block that spans two devices stays in place.
      */
-    private static List<int[]> permuteGroups(int count, int order, IntUnaryOperator classOf) {
-        int groupSize = 1 << order;
-        // A group is represented by its first id.
-        Map<Integer, List<Integer>> groupsByClass = new TreeMap<>();
-        for (int first = 0; first + groupSize <= count; first += groupSize) {
-            groupsByClass
-                    .computeIfAbsent(classOf.applyAsInt(first), number -> new ArrayList<>())
-                    .add(first);
+    public static List<int[]> slots(Bounds bounds) {
+        int slotsPerDevice = bounds.slots() / bounds.devices();
+        int blockSize = 1 << bounds.order();
+        Map<Integer, List<Integer>> blocksByDevice = new TreeMap<>();
+        for (int first : blockStarts(bounds.slots(), blockSize)) {
+            int device = first / slotsPerDevice;
+            int deviceOfLastSlot = (first + blockSize - 1) / slotsPerDevice;
+            if (device == deviceOfLastSlot) {
+                blocksByDevice.computeIfAbsent(device, key -> new ArrayList<>()).add(first);
+            }
         }
+        return permuteWithinGroups(blocksByDevice.values(), blockSize, bounds.slots());
+    }
+
+    /** The start of each whole block: 0 and 2 for five frames in blocks of two. */
+    private static List<Integer> blockStarts(int count, int blockSize) {
+        List<Integer> starts = new ArrayList<>();
+        for (int first = 0; first + blockSize <= count; first += blockSize) {
+            starts.add(first);
+        }
+        return starts;
+    }
+
+    /**
+     * The permutations of {@code count} frames or slots.
+     *
+     * @param groups each group lists the starts of blocks that may change places with each other
+     */
+    private static List<int[]> permuteWithinGroups(Collection<List<Integer>> groups, int blockSize, int count) {
         int[] identity = IntStream.range(0, count).toArray();
         List<int[]> permutations = List.of(identity);
-        for (List<Integer> groups : groupsByClass.values()) {
-            // Permuting n groups multiplies the number of permutations by n!.
-            boolean staysWithinLimit = factorial(groups.size()) <= MAX_PERMUTATIONS / permutations.size();
-            if (staysWithinLimit) {
-                permutations = withEachArrangementOf(groups, groupSize, permutations);
+        for (List<Integer> group : groups) {
+            // Permuting n blocks multiplies the number of permutations by n!.
+            boolean staysWithinLimit = factorial(group.size()) <= MAX_PERMUTATIONS / permutations.size();
+            if (group.size() > 1 && staysWithinLimit) {
+                permutations = withEachArrangementOf(group, blockSize, permutations);
             }
         }
         return permutations;
     }
 
-    /**
-     * Combines each of the permutations found so far with each order of the groups of one more class.
-     *
-     * @param groups the first id of each group in that class
-     */
-    private static List<int[]> withEachArrangementOf(List<Integer> groups, int groupSize, List<int[]> foundSoFar) {
+    /** Combines each of the permutations found so far with each arrangement of the blocks of one more group. */
+    private static List<int[]> withEachArrangementOf(List<Integer> group, int blockSize, List<int[]> foundSoFar) {
         List<int[]> permutations = new ArrayList<>();
         for (int[] original : foundSoFar) {
-            for (int[] arrangement : Permutations.all(groups.size())) {
+            for (int[] arrangement : Permutations.all(group.size())) {
                 int[] rearranged = original.clone();
                 for (int i = 0; i < arrangement.length; i++) {
-                    int source = groups.get(arrangement[i]);
-                    int destination = groups.get(i);
-                    System.arraycopy(original, source, rearranged, destination, groupSize);
+                    int source = group.get(arrangement[i]);
+                    int destination = group.get(i);
+                    System.arraycopy(original, source, rearranged, destination, blockSize);
                 }
                 permutations.add(rearranged);
             }

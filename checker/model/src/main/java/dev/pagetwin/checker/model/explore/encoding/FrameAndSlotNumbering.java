@@ -5,25 +5,20 @@ import java.util.Arrays;
 
 /**
  * Renumbers the page frames and swap slots of a state, in an order that does not depend on their old numbers (ids). Two
- * states that differ only in these ids then become equal. {@link Canonicalizer} uses this class when any frame or slot
- * may take any id. The new ids are given out in ascending order:
+ * states that differ only in these ids then become equal. For example, the frame that the first process maps first
+ * becomes frame 0, whatever its old id was. {@link Canonicalizer} uses this class when any frame or slot may take any
+ * id.
  *
- * <ol>
- *   <li>First come the frames and slots that PTEs, calls in progress and the page cache refer to, in the order of these
- *       references.
- *   <li>Next come the frames and slots that are linked to a numbered one. The swap cache links a frame and a slot, and
- *       a migration links two frames.
- *   <li>The rest are sorted by a hash of their contents. If two hashes are equal, the contents are taken to be equal,
- *       so the order of the two does not matter.
- * </ol>
- *
- * <p>The state is a bit string. It has a <em>section</em> for each address space, frame and slot, and one for the shmem
- * file. For each section, {@link AnnotatedBits} lists the ids that occur in it.
+ * <p>To <em>assign</em> a frame or slot is to give it the lowest new id that is still free. {@link #assignAll} shows
+ * the order. All variables here that name a frame or slot hold its old id.
  */
 final class FrameAndSlotNumbering {
     private static final int NONE = -1;
 
+    /** The encoded state. It has a section for each address space, frame and slot, and lists the ids in each. */
     private final AnnotatedBits state;
+
+    /** Finds and hashes the sections of {@link #state}. */
     private final StateSections sections;
 
     /** Receives the new ids. */
@@ -44,15 +39,15 @@ final class FrameAndSlotNumbering {
     }
 
     /**
-     * Fills {@link #slotOfFrame} and {@link #migrationPartnerOf}. Call this once for each state, before
-     * {@link #assignAll}. The section of a frame contains at most two ids: its swap slot, and the frame that it
-     * migrates to.
+     * Finds the <em>links</em> of each frame: its slot in the swap cache, and its partner in a migration. Call this
+     * once for each state, before {@link #assignAll}.
      */
     void findSlotsAndMigrationPartners() {
         Arrays.fill(slotOfFrame, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
             int section = sections.sectionOfFrame(frame);
+            // The only slot in a frame's section is its swap slot, and the only frame is its migration target.
             for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
                 if (state.kindAt(i) == IdKinds.SLOT) {
                     slotOfFrame[frame] = state.idAt(i);
@@ -68,7 +63,7 @@ final class FrameAndSlotNumbering {
     void assignAll() {
         renumbering.clear(IdKinds.PAGE);
         renumbering.clear(IdKinds.SLOT);
-        // 1. The frames and slots that the address spaces and the file refer to.
+        // 1. The frames and slots that PTEs, calls in progress and the shmem file's page cache refer to.
         for (int mm : renumbering.oldIds(IdKinds.MM)) {
             assignReferencedBy(sections.sectionOfMm(mm));
         }
@@ -77,7 +72,8 @@ final class FrameAndSlotNumbering {
         // 2. The frames and slots that are linked to those.
         assignLinked();
 
-        // 3. The rest, by their hashes.
+        // 3. The rest, by a hash of their contents. Equal hashes are taken to mean equal contents, whose order does not
+        // matter.
         while (renumbering.unassignedCount(IdKinds.PAGE) > 0) {
             renumbering.assignNextId(IdKinds.PAGE, unassignedWithSmallestHash(IdKinds.PAGE));
             assignLinked();
@@ -87,7 +83,7 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /** Numbers the frames and slots that a section refers to, in their order there. */
+    /** Assigns the frames and slots that a section refers to, in their order there. */
     private void assignReferencedBy(int section) {
         for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
             if (state.kindAt(i) != IdKinds.MM) {
@@ -97,20 +93,21 @@ final class FrameAndSlotNumbering {
     }
 
     /**
-     * Numbers the frames and slots that are linked, directly or not, to those already numbered. This is a breadth-first
-     * search with two queues. The queues are the arrays in which {@link #renumbering} lists the old ids in their new
-     * order. So giving a frame or slot its new id also appends it to its queue.
+     * Follows the links of each assigned frame and slot, in the order of their new ids, and assigns what it finds. The
+     * links of those are followed in turn.
      */
     private void assignLinked() {
-        int[] frameQueue = renumbering.oldIds(IdKinds.PAGE);
-        int[] slotQueue = renumbering.oldIds(IdKinds.SLOT);
-        int visitedFrames = 0;
-        int visitedSlots = 0;
+        int framesDone = 0;
+        int slotsDone = 0;
         while (true) {
-            if (visitedFrames < renumbering.assignedCount(IdKinds.PAGE)) {
-                assignSlotAndPartnerOf(frameQueue[visitedFrames++]);
-            } else if (visitedSlots < renumbering.assignedCount(IdKinds.SLOT)) {
-                assignFramesCachedAt(slotQueue[visitedSlots++]);
+            if (framesDone < renumbering.assignedCount(IdKinds.PAGE)) {
+                int frame = renumbering.oldIdOf(IdKinds.PAGE, /* newId= */ framesDone);
+                assignSlotAndPartnerOf(frame);
+                framesDone++;
+            } else if (slotsDone < renumbering.assignedCount(IdKinds.SLOT)) {
+                int slot = renumbering.oldIdOf(IdKinds.SLOT, /* newId= */ slotsDone);
+                assignFramesCachedAt(slot);
+                slotsDone++;
             } else {
                 return;
             }
@@ -126,7 +123,7 @@ final class FrameAndSlotNumbering {
         }
     }
 
-    /** Numbers the frames that the swap cache holds for this slot. */
+    /** Assigns the frames that the swap cache holds for this slot. */
     private void assignFramesCachedAt(int slot) {
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
             if (slotOfFrame[frame] == slot) {

@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * if the flag is set. Not thread-safe.
  */
 public final class MachineDecoder {
-    /** The state at boot. A decoded state is built by adding to its maps. */
+    /** The state at boot. Its maps are immutable, and a decoded state is built from extended copies of them. */
     private final Machine boot;
 
     private final Bounds bounds;
@@ -93,7 +93,8 @@ public final class MachineDecoder {
 
     /**
      * Reads each virtual page of a process, and then its system call or fault in progress. The <em>expected
-     * content</em> of a virtual page is the data and tags that the process has stored there last.
+     * content</em> of a virtual page, which {@link Mm} calls its ghost, is the data and tags that the process has
+     * stored there last.
      */
     private Mm readAddressSpace() {
         IdMap<Va, Vma> vmas = emptyMm.vmas();
@@ -176,6 +177,9 @@ public final class MachineDecoder {
         return new Folio(order, lock, migratesTo, dirty, writeback, slot, lazyFree, ksm);
     }
 
+    /**
+     * Reads a migration's new folio. It is "moved" once it has replaced the old one, and "empty" before any copying.
+     */
     private Destination readMigrationDestination() {
         return new Destination(in.readPfn(), /* moved= */ in.readFlag(), /* empty= */ in.readFlag());
     }

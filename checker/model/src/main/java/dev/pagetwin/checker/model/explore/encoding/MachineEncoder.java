@@ -65,12 +65,7 @@ public final class MachineEncoder {
         }
         for (int i = 0; i < bounds.slots(); i++) {
             out.beginSection();
-            out.putNibble(m.slot(SlotId.of(i)).state().ordinal());
-            out.putNibble(m.slot(SlotId.of(i)).data());
-            Tags saved = m.tagStore().saved().get(SlotId.of(i));
-            if (out.putPresence(saved)) {
-                putTags(saved);
-            }
+            putSlot(m, SlotId.of(i));
         }
         out.beginSection();
         for (int i = 0; i < bounds.offsets(); i++) {
@@ -80,6 +75,15 @@ public final class MachineEncoder {
         }
         for (int i = 0; i < bounds.devices(); i++) {
             out.putNibble(m.devices().at(SwapDeviceId.of(i)).ordinal());
+        }
+    }
+
+    private void putSlot(Machine m, SlotId slot) {
+        out.putNibble(m.slot(slot).state().ordinal());
+        out.putNibble(m.slot(slot).data());
+        Tags savedTags = m.tagStore().saved().get(slot);
+        if (out.putPresence(savedTags)) {
+            putTags(savedTags);
         }
     }
 
@@ -135,7 +139,7 @@ public final class MachineEncoder {
             out.putNibble(present.prot().ordinal());
             out.putFlags(present.tagged(), present.dirty());
             out.putNibble(present.age().ordinal());
-            // This says whether the PTE waits for tag storage.
+            // Whether the page still waits for RAM to hold its tags.
             out.putFlag(present.waits());
         } else if (pte instanceof Pte.Swap swap) {
             out.putNibble(TypeCodes.PTE_SWAP);

@@ -63,6 +63,10 @@ final class Renumbering {
         return newIds[kind].length;
     }
 
+    int oldIdOf(int kind, int newId) {
+        return oldIds[kind][newId];
+    }
+
     /** The old ids of a kind, indexed by their new ids. */
     int[] oldIds(int kind) {
         return oldIds[kind];

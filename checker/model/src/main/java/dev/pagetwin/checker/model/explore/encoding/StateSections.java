@@ -26,7 +26,7 @@ final class StateSections {
     private final int firstSlotSection;
     private final int fileSection;
 
-    /** A renumbering that maps every id to 0, so that a hash does not depend on ids. */
+    /** A table of new ids, by kind and old id, that holds only zeros. A section copied with it shows no ids. */
     private final int[][] zeroIds;
 
     /** The buffer into which a section is copied to be hashed. */

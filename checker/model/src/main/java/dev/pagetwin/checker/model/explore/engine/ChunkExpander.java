@@ -5,12 +5,9 @@ package dev.pagetwin.checker.model.explore.engine;
  * which are arrays of consecutive encoded states.
  *
  * <p>For each state, this class calls the model's {@link Expander}. The expander reports each transition (an edge from
- * that state to a successor) by calling back one of this class's {@link Sink} methods. These methods count the
- * transitions, record violations, and collect the successors in a {@link SuccessorBatch}.
- *
- * <p>A transition has two numbers. Its <em>action</em> says which operation it runs. Its <em>ordinal</em> is its index
- * among the transitions of its state. A state has a <em>key</em> of one or two longs, which identifies it, and may have
- * a <em>payload</em>, its full encoding.
+ * that state to a successor) by calling back one of this class's {@link Sink} methods. Their parameter {@code action}
+ * is the number of the operation that the transition runs. These methods count the transitions, record violations, and
+ * collect the successors in a {@link SuccessorBatch}.
  */
 final class ChunkExpander implements Sink {
     private final Expander expander;
@@ -18,43 +15,33 @@ final class ChunkExpander implements Sink {
     /** Records the states and transitions that break a property. */
     private final FirstViolations violations;
 
-    /** The statistics: counts of transitions and actions, and the model's own counters. */
-    private final LevelCounts tally;
-
+    private final LevelCounts statistics;
     private final SuccessorCollector collector;
+    private final boolean statesVaryInLength;
 
-    /**
-     * The length of a payload in longs. It is 0 if states have no payload, because a one-word key holds the whole
-     * state. It is {@link Model#VARIABLE}, which is negative, if payloads differ in length.
-     */
+    /** The length in longs of an encoded state, unless it varies; 0 if a state fits into its key of one long. */
     private final int payloadWords;
 
-    /** For each action, the {@link #stateSerial} of the last state that had a transition with this action. */
-    private final long[] lastCountedState;
-
-    /** The position of the chunk's first state. A position identifies a state within its level of the search. */
-    private long firstPosition;
+    /** The {@link StatePosition} of the chunk's first state. The other states of the chunk follow it. */
+    private long chunkPosition;
 
     /** The index in the chunk of the state that is being expanded. */
     private int parentIndex;
 
-    /** The number of transitions that the state being expanded has emitted so far. */
-    private int nextOrdinal;
-
-    /** A serial number of the state being expanded, by which {@link #countTransition} tells states apart. */
-    private long stateSerial;
+    /** The number of transitions that this state has had so far. */
+    private int transitionCount;
 
     ChunkExpander(Model model, int partitionBits, FirstViolations violations) {
         this.expander = model.expander();
         this.violations = violations;
         this.payloadWords = model.payloadWords();
+        this.statesVaryInLength = payloadWords == Model.VARIABLE;
         this.collector = new SuccessorCollector(model, partitionBits);
-        this.tally = new LevelCounts(model.actions().size(), model.counters().size());
-        this.lastCountedState = new long[model.actions().size()];
+        this.statistics = new LevelCounts(model.actions().size(), model.counters().size());
     }
 
     LevelCounts tally() {
-        return tally;
+        return statistics;
     }
 
     /**
@@ -62,10 +49,10 @@ final class ChunkExpander implements Sink {
      * reached by real transitions, so the statistics are cleared afterwards.
      */
     void initial(SuccessorBatch batch) {
-        beginChunk(batch, /* chunkPosition= */ 0);
+        beginChunk(batch, /* position= */ 0);
         expander.emitInitialStates(this);
         collector.endChunk();
-        tally.clear();
+        statistics.clear();
     }
 
     /**
@@ -73,113 +60,94 @@ final class ChunkExpander implements Sink {
      *
      * @param position the position of the chunk's first state
      * @param stateCount the number of states in the chunk
-     * @param words the encoded states
+     * @param words the encoded states. If they vary in length, each is preceded by its length
      */
     void expand(SuccessorBatch batch, long position, int stateCount, long[] words) {
         beginChunk(batch, position);
+        int fixedLength = payloadWords == 0 ? 1 : payloadWords;
         int offset = 0;
         for (int i = 0; i < stateCount; i++) {
-            // A state without a payload is its one-word key.
-            int length = payloadWords > 0 ? payloadWords : 1;
-            if (payloadWords == Model.VARIABLE) {
-                // A state of variable length is preceded by its length.
-                length = (int) words[offset++];
-            }
-            boolean isValidState = expandState(i, words, offset, length);
-            if (!isValidState) {
+            int length = statesVaryInLength ? (int) words[offset++] : fixedLength;
+            expander.load(words, offset, length);
+            if (expander.violation() != null) {
+                violations.recordBadState(chunkPosition + i);
                 break;
             }
+            expandLoadedState(i);
             offset += length;
         }
         collector.endChunk();
     }
 
-    /** Expands the state with this index in the chunk. Returns false if the state itself violates a property. */
-    private boolean expandState(int indexInChunk, long[] words, int offset, int length) {
-        expander.load(words, offset, length);
-        if (expander.violation() != null) {
-            violations.recordBadState(firstPosition + indexInChunk);
-            return false;
-        }
-        parentIndex = indexInChunk;
-        nextOrdinal = 0;
-        stateSerial++;
-        expander.expand(this);
-        if (nextOrdinal > SuccessorBatch.MAX_ORDINALS) {
-            throw new IllegalStateException("a state has more than " + SuccessorBatch.MAX_ORDINALS + " successors");
-        }
-        tally.transitions += nextOrdinal;
-        return true;
-    }
-
-    private void beginChunk(SuccessorBatch batch, long chunkPosition) {
-        collector.beginChunk(batch, chunkPosition);
-        firstPosition = chunkPosition;
+    private void beginChunk(SuccessorBatch batch, long position) {
+        collector.beginChunk(batch, position);
+        chunkPosition = position;
         parentIndex = 0;
-        nextOrdinal = 0;
+        transitionCount = 0;
     }
 
-    /** Collects a successor whose one-word key is the whole state. */
+    private void expandLoadedState(int indexInChunk) {
+        parentIndex = indexInChunk;
+        transitionCount = 0;
+        statistics.beginState();
+        expander.expand(this);
+        if (transitionCount > SuccessorOrigin.MAX_ORDINALS) {
+            throw new IllegalStateException("a state has more than " + SuccessorOrigin.MAX_ORDINALS + " successors");
+        }
+        statistics.transitions += transitionCount;
+    }
+
+    /** Collects a successor that fits into one long, which also serves as its key. */
     @Override
     public void successor(int action, long key) {
-        int ordinal = nextOrdinal++;
+        long origin = SuccessorOrigin.pack(parentIndex, transitionCount, action);
         countTransition(action);
-        long origin = SuccessorBatch.packOrigin(parentIndex, ordinal, action);
         collector.add(origin, key);
     }
 
     /**
-     * Collects a successor whose payload is in {@code words}. The two words of its key are {@code hi} and {@code lo}.
-     * If keys have only one word, {@code hi} is ignored.
+     * Collects a successor that is encoded in {@code words}. Its key, which identifies it, is the pair of {@code hi}
+     * and {@code lo}, or only {@code lo} if keys have one word.
      *
      * @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs
      */
     @Override
     public void successor(int action, long hi, long lo, long[] words, int from, int length) {
-        boolean hasFixedLength = payloadWords >= 0;
-        if (hasFixedLength && length != payloadWords) {
+        if (!statesVaryInLength && length != payloadWords) {
             throw new IllegalArgumentException("a state of " + length + " words instead of " + payloadWords);
         }
-        int ordinal = nextOrdinal++;
+        long origin = SuccessorOrigin.pack(parentIndex, transitionCount, action);
         countTransition(action);
-        long origin = SuccessorBatch.packOrigin(parentIndex, ordinal, action);
         collector.add(origin, hi, lo, words, from, length);
-    }
-
-    /**
-     * Counts a transition of an action. If it is the action's first transition from the current state, also counts the
-     * state as one in which the action is enabled.
-     */
-    private void countTransition(int action) {
-        tally.transitionsByAction[action]++;
-        if (lastCountedState[action] != stateSerial) {
-            lastCountedState[action] = stateSerial;
-            tally.statesEnablingAction[action]++;
-        }
     }
 
     /** Counts a transition that leads back to the state being expanded, and so has no new successor. */
     @Override
     public void selfLoop(int action) {
-        nextOrdinal++;
         countTransition(action);
     }
 
     /** Records a transition that violates a property. */
     @Override
     public void violatingTransition(int action, String property) {
-        violations.recordBadStep(firstPosition + parentIndex, nextOrdinal++);
+        violations.recordBadStep(chunkPosition + parentIndex, transitionCount);
         countTransition(action);
     }
 
     /** Records that the state being expanded cannot make progress, as in a deadlock. */
     @Override
     public void stateStalls(String reason) {
-        violations.recordStalledState(firstPosition + parentIndex);
+        violations.recordStalledState(chunkPosition + parentIndex);
     }
 
+    /** Increments one of the model's own coverage counters. */
     @Override
     public void count(int counter) {
-        tally.counters[counter]++;
+        statistics.counters[counter]++;
+    }
+
+    private void countTransition(int action) {
+        transitionCount++;
+        statistics.countAction(action);
     }
 }

@@ -15,10 +15,31 @@ final class LevelCounts {
 
     long transitions;
 
+    /** A serial number of the state whose transitions are being counted. */
+    private long currentState;
+
+    /** For each action, the serial number of the last state that had a transition with this action. */
+    private final long[] lastStateEnablingAction;
+
     LevelCounts(int actions, int counters) {
         this.statesEnablingAction = new long[actions];
         this.transitionsByAction = new long[actions];
         this.counters = new long[counters];
+        this.lastStateEnablingAction = new long[actions];
+    }
+
+    /** Starts to count the transitions of another state. */
+    void beginState() {
+        currentState++;
+    }
+
+    /** Counts a transition of an action. The first from each state also counts that state as enabling the action. */
+    void countAction(int action) {
+        transitionsByAction[action]++;
+        if (lastStateEnablingAction[action] != currentState) {
+            lastStateEnablingAction[action] = currentState;
+            statesEnablingAction[action]++;
+        }
     }
 
     void clear() {

@@ -19,11 +19,7 @@ final class NextSliceBuilder {
     /** The number of received words to buffer before delivering them to the inboxes. */
     private static final int MAX_BUFFERED_WORDS = 1 << 21;
 
-    /** The length in longs of a state's key, which identifies the state. */
-    private final int keyWords;
-
-    /** The length in longs of a state's full encoding; see {@link Model#payloadWords} for special values. */
-    private final int payloadWords;
+    private final Model model;
 
     /** Log2 of the number of partitions in the whole search. */
     private final int partitionBits;
@@ -37,8 +33,7 @@ final class NextSliceBuilder {
     NextSliceBuilder(Model model, int partitionBits, Slice previous) {
         int partitionCount = previous.partitionCount();
         int actionCount = model.actions().size();
-        this.keyWords = model.keys().words();
-        this.payloadWords = model.payloadWords();
+        this.model = model;
         this.partitionBits = partitionBits;
         this.previous = previous;
         this.next = new Slice(previous.number, previous.firstPartition, partitionCount, actionCount);
@@ -55,13 +50,9 @@ final class NextSliceBuilder {
 
     /** Sizes each inbox for twice as many states as its partition had in the previous frontier. */
     private void createInboxes() {
-        int[] frontierSizes = new int[inboxes.length];
-        for (int chunk = 0; chunk < previous.chunks.length; chunk++) {
-            int partition = StatePosition.partitionOf(previous.chunkPositions[chunk]);
-            frontierSizes[partition - previous.firstPartition] += previous.chunkSizes[chunk];
-        }
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 2 * frontierSizes[partitionIndex]);
+            int previousStates = previous.frontierSizeOf(previous.firstPartition + partitionIndex);
+            inboxes[partitionIndex] = new PartitionInbox(model, /* expectedStates= */ 2 * previousStates);
         }
     }
 
@@ -77,7 +68,7 @@ final class NextSliceBuilder {
                 next.report = message.words();
                 continue;
             }
-            buffered.add(new SuccessorMessage(message, keyWords, payloadWords));
+            buffered.add(new SuccessorMessage(message, model));
             bufferedWords += message.words().length;
             if (bufferedWords > MAX_BUFFERED_WORDS) {
                 deliverAndClear(buffered);
@@ -92,34 +83,45 @@ final class NextSliceBuilder {
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;
             for (SuccessorMessage message : buffered) {
-                // This delivers only the message's successors that belong to this partition.
                 message.deliverTo(inboxes[partitionIndex], partition, partitionBits);
             }
         }
         buffered.clear();
     }
 
-    /**
-     * Builds the frontier from the unvisited states in the inboxes. An inbox returns its states in several arrays,
-     * called segments. Each segment becomes one chunk.
-     */
+    /** Builds the frontier from the unvisited states in the inboxes. */
     private void buildFrontier() {
-        List<SegmentedRecords.Segment> chunks = new ArrayList<>();
-        // For each chunk, where its first state is: the partition, and the index within that partition.
-        List<Long> chunkPositions = new ArrayList<>();
+        List<Chunk> chunks = new ArrayList<>();
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;
-            SegmentedRecords unvisited = inboxes[partitionIndex].takeUnvisited(previous, next, partitionIndex);
-            for (SegmentedRecords.Segment segment : unvisited.segments()) {
-                chunks.add(segment);
-                chunkPositions.add(StatePosition.pack(partition, segment.firstRecordIndex()));
+            // The inbox returns its states in several arrays, or segments. Each becomes one chunk.
+            for (SegmentedRecords.Segment segment : takeNewStates(partitionIndex).segments()) {
+                chunks.add(new Chunk(StatePosition.pack(partition, segment.firstRecordIndex()), segment));
             }
-            // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
-            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, /* expectedStates= */ 0);
         }
-        next.chunkPositions = chunkPositions.stream().mapToLong(Long::longValue).toArray();
-        next.chunkSizes =
-                chunks.stream().mapToInt(SegmentedRecords.Segment::recordCount).toArray();
-        next.chunks = chunks.stream().map(SegmentedRecords.Segment::trimmed).toArray(long[][]::new);
+        next.chunkPositions = new long[chunks.size()];
+        next.chunkSizes = new int[chunks.size()];
+        next.chunks = new long[chunks.size()][];
+        for (int i = 0; i < chunks.size(); i++) {
+            Chunk chunk = chunks.get(i);
+            next.chunkPositions[i] = chunk.firstStatePosition();
+            next.chunkSizes[i] = chunk.states().recordCount();
+            next.chunks[i] = chunk.states().trimmed();
+        }
     }
+
+    /**
+     * Returns the unvisited states of an inbox, and adds their keys, parent links and counts to the next slice.
+     */
+    private SegmentedRecords takeNewStates(int partitionIndex) {
+        PartitionInbox.NewStates found =
+                inboxes[partitionIndex].findUnvisited(previous.visitedRuns[partitionIndex], next.newStatesByAction);
+        next.visitedRuns[partitionIndex] = found.allVisitedKeys();
+        next.links[partitionIndex] = found.parentLinks();
+        // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
+        inboxes[partitionIndex] = new PartitionInbox(model, /* expectedStates= */ 0);
+        return found.states();
+    }
+
+    private record Chunk(long firstStatePosition, SegmentedRecords.Segment states) {}
 }

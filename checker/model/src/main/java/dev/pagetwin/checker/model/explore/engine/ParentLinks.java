@@ -25,7 +25,9 @@ final class ParentLinks {
     private static final long VALUE_MASK = 0x7F;
     private static final int CONTINUATION_BIT = 0x80;
 
-    private byte[] bytes;
+    private static final long MAX_ARRAY_LENGTH = Integer.MAX_VALUE - 8;
+
+    private byte[] bytes = new byte[64];
 
     /** How many of the {@link #bytes} hold links. */
     private int used;
@@ -33,23 +35,19 @@ final class ParentLinks {
     /** The parent of the link that was added last. */
     private long lastParent;
 
-    ParentLinks() {
-        this(new byte[64], /* used= */ 0);
-    }
-
-    private ParentLinks(byte[] bytes, int used) {
-        this.bytes = bytes;
-        this.used = used;
-    }
-
-    /** Wraps the bytes of a trimmed instance, so that its links can be read. */
-    static ParentLinks fromBytes(byte[] bytes) {
-        return new ParentLinks(bytes, bytes.length);
+    /** Finds the link with this index in the {@link #bytes} of a trimmed instance. */
+    static ParentLookup.ParentLink linkAt(byte[] bytes, long index) {
+        // A parent is stored as a difference from the previous one, so all earlier links must be read too.
+        Reader reader = new Reader(bytes, bytes.length);
+        for (long i = 0; i <= index; i++) {
+            reader.next();
+        }
+        return new ParentLookup.ParentLink(reader.parent(), reader.ordinal());
     }
 
     void add(long parent, int ordinal) {
         if (used + MAX_LINK_BYTES > bytes.length) {
-            bytes = Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 8L, bytes.length * 2L));
+            bytes = Arrays.copyOf(bytes, (int) Math.min(MAX_ARRAY_LENGTH, bytes.length * 2L));
         }
         putVarint(parent - lastParent);
         putVarint(ordinal);

@@ -15,9 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Breadth-first search of all reachable states of a {@link Model}, on the threads of this process.
  *
- * <p>The states are divided by their hashes into <em>partitions</em>, and each thread owns some partitions. A
- * {@link Slice} holds a thread's states. Its <em>frontier</em> is the states whose successors are computed next. Each
- * level of the search has two phases, and all threads finish one phase before the next begins:
+ * <p>Each thread owns the states whose hashes lie in a certain range, and keeps them in a {@link Slice}. Its
+ * <em>frontier</em> is the states whose successors are computed next. Each level of the search has two phases, and all
+ * threads finish one phase before the next begins:
  *
  * <ol>
  *   <li>Expand: each thread computes the successors of its frontier, and sends them to the inboxes of their owners.
@@ -29,25 +29,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Search {
     /**
-     * The number of partitions. It affects which trace is reported if several are shortest. The search can also run on
-     * Apache Spark, which uses the same number, so that both report the same trace.
+     * The number of hash ranges that are shared out among the threads. It affects which trace is reported if several
+     * are shortest. The search can also run on Apache Spark, which uses the same number, so that both report the same
+     * trace.
      */
     static final int PARTITIONS = 64;
 
     private static final long REPORT_INTERVAL_NANOS = 200_000_000;
 
     private final Options options;
+
+    /** Adds up the statistics of the threads, decides when the search ends, and builds the result. */
     private final SearchCoordinator coordinator;
+
     private final List<SliceThread> threads = new ArrayList<>();
 
-    /** The memory that all slices, parent links and messages take, in bytes. */
-    private final AtomicLong bytes = new AtomicLong();
+    /** The memory that all slices, parent links and messages take. */
+    private final AtomicLong bytesInUse = new AtomicLong();
 
-    /** The {@link System#nanoTime} of the last progress report. */
-    private long lastReport = System.nanoTime();
+    private long lastReportNanos = System.nanoTime();
 
     /** Whether some thread has found a state or step that violates a property. */
-    private volatile boolean violated;
+    private volatile boolean foundViolation;
 
     /** Why the search must end early, or null. */
     private volatile @Nullable String stopReason;
@@ -83,9 +86,10 @@ public final class Search {
             while (coordinator.hasMore()) {
                 expandLevel(pool);
                 String reason = stopReason;
-                if (reason != null && !violated) {
+                if (reason != null && !foundViolation) {
                     // The search ends early. If it has found a stall, such as a deadlock, it reports that instead.
-                    return coordinator.firstStallOrElse(coordinator.incomplete(reason), this::parentLinkOf);
+                    SearchResult incomplete = coordinator.incomplete(reason);
+                    return coordinator.firstStallOrElse(incomplete, this::parentLinkOf);
                 }
                 acceptLevel(pool);
             }
@@ -99,44 +103,52 @@ public final class Search {
 
     private void expandLevel(WorkerPool pool) {
         for (SliceThread thread : threads) {
-            thread.outbox = thread.worker.expand(thread.slice, coordinator.depth(), thread.sent);
+            thread.beginExpansion(coordinator.depth());
         }
-        pool.run(this::expand);
-        if (violated) {
+        pool.run(this::expandSlice);
+        if (foundViolation) {
             // Some threads may have stopped early, at an interrupt or the memory limit, before another thread found the
             // violation. Let them finish, because the reported trace is chosen among all violations of the level.
-            pool.run(this::expand);
+            pool.run(this::expandSlice);
         }
     }
 
-    /** Expands one slice. Stops early at an interrupt or the memory limit, unless a violation was found. */
-    private void expand(int number) {
-        SliceThread thread = threads.get(number);
-        while ((violated || !checkForStop()) && thread.outbox.hasNext()) {
+    /** Computes and sends the successors of one thread's frontier. If it stops early, another call continues. */
+    private void expandSlice(int threadNumber) {
+        SliceThread thread = threads.get(threadNumber);
+        while (true) {
+            if (!foundViolation) {
+                updateStopReason();
+                if (stopReason != null) {
+                    return;
+                }
+            }
+            if (!thread.outbox.hasNext()) {
+                return;
+            }
             send(thread.outbox.next());
             if (thread.worker.foundViolation()) {
-                violated = true;
+                foundViolation = true;
             }
-            // Only thread 0 reports progress.
-            if (number == 0 && isReportDue()) {
-                lastReport = System.nanoTime();
-                coordinator.reportProgress(bytes.get());
+            if (threadNumber == 0) {
+                reportProgressIfDue();
             }
         }
     }
 
-    private boolean isReportDue() {
-        return System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS;
+    private void reportProgressIfDue() {
+        if (System.nanoTime() - lastReportNanos > REPORT_INTERVAL_NANOS) {
+            lastReportNanos = System.nanoTime();
+            coordinator.reportProgress(bytesInUse.get());
+        }
     }
 
-    /** Checks for an interrupt and for the memory limit. Returns whether there is now a {@link #stopReason}. */
-    private boolean checkForStop() {
+    private void updateStopReason() {
         if (options.stop().shouldStop()) {
             stopReason = "interrupted";
-        } else if (bytes.get() > options.memory()) {
+        } else if (bytesInUse.get() > options.memory()) {
             stopReason = outOfMemory();
         }
-        return stopReason != null;
     }
 
     private static String outOfMemory() {
@@ -150,15 +162,14 @@ public final class Search {
     }
 
     private void send(ShuffleMessage message) {
-        bytes.addAndGet((long) Long.BYTES * message.words().length);
-        threads.get(ShuffleMessage.slice(message.address())).inbox.add(message);
+        bytesInUse.addAndGet((long) Long.BYTES * message.words().length);
+        int owner = ShuffleMessage.slice(message.address());
+        threads.get(owner).inbox.add(message);
     }
 
     private void acceptLevel(WorkerPool pool) {
         pool.run(number -> threads.get(number).accept());
-        bytes.set(threads.stream()
-                .mapToLong(thread -> thread.slice.bytes() + thread.olderLinkBytes)
-                .sum());
+        bytesInUse.set(threads.stream().mapToLong(SliceThread::bytesInUse).sum());
         coordinator.addLevel(
                 threads.stream().map(thread -> thread.slice.summary()).toList());
     }
@@ -169,21 +180,24 @@ public final class Search {
         return Slice.findParentLink(owner.linksByLevel.get(level), position, threads.size(), PARTITIONS);
     }
 
-    /** The state of one thread. The other threads only add to its inbox. */
+    /** The data of one thread. The other threads only add to its inbox. */
     private static final class SliceThread {
+        /** Does the computing in both phases. */
         private final SliceWorker worker;
 
         /** A cache of the states that this thread has sent, which saves sending them again. */
         private final SentKeys sent;
 
-        /** The received messages. They must be read in the order of their addresses, whenever they have arrived. */
+        /**
+         * The received messages, sorted by address, so that the result does not depend on the timing of the threads.
+         */
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
 
         /** The encoded parent links, by level and partition. A slice itself keeps only those of its frontier. */
         private final List<byte[][]> linksByLevel = new ArrayList<>();
 
-        /** The messages still to be sent. Advancing this iterator does the expansion. */
+        /** The messages still to be sent. This iterator computes the successors in them on demand. */
         private Iterator<ShuffleMessage> outbox = Collections.emptyIterator();
 
         private Slice slice;
@@ -195,6 +209,14 @@ public final class Search {
             this.worker = worker;
             this.sent = worker.newSentKeys(number);
             this.slice = worker.emptySlice(number);
+        }
+
+        void beginExpansion(int level) {
+            outbox = worker.expand(slice, level, sent);
+        }
+
+        long bytesInUse() {
+            return slice.bytes() + olderLinkBytes;
         }
 
         /** Builds the next slice from the messages in the inbox. */

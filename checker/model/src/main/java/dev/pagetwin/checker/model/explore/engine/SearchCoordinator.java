@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.List;
 import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Keeps the totals of a breadth-first search, and decides when the search ends. The states are divided among workers,
@@ -19,32 +20,31 @@ public final class SearchCoordinator {
     private final SearchTotals totals;
 
     /** The statistics of the level that is being added up. */
-    private final LevelCounts tally;
+    private final LevelCounts levelCounts;
 
     private final FirstViolations violations = new FirstViolations();
     private final long startNanos = System.nanoTime();
 
     /** Whether the last level has found new states, and no bad state or step. */
-    private boolean hasFrontier;
+    private boolean canExpandFurther;
 
     /** The level that the workers have expanded last; -1 if they have only received the initial states. */
     private int expandedLevel;
 
     /** The number of states that wait to be expanded. */
-    private long frontier;
+    private long frontierSize;
 
-    /** The level of the first stall, or -1 if none was found. */
-    private int stallLevel = -1;
+    private @Nullable Stall firstStall;
 
-    /** The {@link StatePosition} of the first stall within its level. */
-    private long stallPosition;
+    /** Where a stall was found: its level, and its {@link StatePosition} there. */
+    private record Stall(int level, long position) {}
 
     /** Creates the coordinator for a new search. */
     public SearchCoordinator(Model model, ProgressListener observer) {
         this.model = model;
         this.observer = observer;
         this.totals = new SearchTotals(model.actions().size(), model.counters().size());
-        this.tally = new LevelCounts(model.actions().size(), model.counters().size());
+        this.levelCounts = new LevelCounts(model.actions().size(), model.counters().size());
     }
 
     /** The level that is expanded next. */
@@ -54,63 +54,52 @@ public final class SearchCoordinator {
 
     /** The number of states in the level that is expanded next. */
     public long frontier() {
-        return frontier;
+        return frontierSize;
     }
 
     /** Whether the search goes on: states remain, no bad state or step was found, and there are not too many states. */
     public boolean hasMore() {
-        return hasFrontier && totals.distinctStates() <= model.maxStates();
+        return canExpandFurther && totals.distinctStates() <= model.maxStates();
     }
 
     /**
-     * Adds up the summaries of all slices. Call it once for the initial states, and then after each level.
-     *
-     * <p>A summary has three parts. The header holds the number of new states and the memory in use. Next comes, for
-     * each action (operation of the model), the number of new states that it has reached. The rest is a
-     * {@link SliceReport}, with further statistics and the violations.
+     * Adds up the {@link Slice#summary} of each slice. Call it once for the initial states, and then after each level.
      */
-    public void addLevel(List<long[]> summaries) {
+    public void addLevel(List<long[]> encodedSummaries) {
         expandedLevel = totals.depth();
-        int reportOffset = Slice.SUMMARY_HEADER_WORDS + model.actions().size();
-        for (long[] summary : summaries) {
-            SliceReport.decodeAndAdd(summary, reportOffset, tally, violations);
+        List<Slice.Summary> summaries = encodedSummaries.stream()
+                .map(words -> new Slice.Summary(words, model.actions().size()))
+                .toList();
+        for (Slice.Summary summary : summaries) {
+            summary.addReportTo(levelCounts, violations);
         }
-        if (stallLevel < 0 && violations.hasStalledState()) {
-            stallLevel = expandedLevel;
-            stallPosition = violations.stalledStatePosition();
+        if (firstStall == null && violations.hasStalledState()) {
+            firstStall = new Stall(expandedLevel, violations.stalledStatePosition());
         }
         // A worker stops at a bad state. The counts of this level are then incomplete, so leave them out.
         if (violations.hasBadState()) {
-            hasFrontier = false;
+            canExpandFurther = false;
             return;
         }
-        long states = 0;
-        long bytes = 0;
-        for (long[] summary : summaries) {
-            states += summary[Slice.SUMMARY_STATES];
-            bytes += summary[Slice.SUMMARY_BYTES];
-        }
-        // No action leads to an initial state.
-        boolean areInitialStates = expandedLevel < 0;
-        if (!areInitialStates) {
-            addNewStatesByAction(summaries);
-        }
-        if (states > 0) {
-            totals.addLevel(states);
-        }
-        totals.add(tally);
-        tally.clear();
-        hasFrontier = states > 0 && !violations.hasBadStep();
-        frontier = states;
-        reportProgress(bytes);
+        frontierSize = summaries.stream().mapToLong(Slice.Summary::frontierSize).sum();
+        addToTotals(summaries);
+        canExpandFurther = frontierSize > 0 && !violations.hasBadStep();
+        reportProgress(summaries.stream().mapToLong(Slice.Summary::bytes).sum());
     }
 
-    private void addNewStatesByAction(List<long[]> summaries) {
-        for (long[] summary : summaries) {
-            for (int action = 0; action < totals.newStatesByAction.length; action++) {
-                totals.newStatesByAction[action] += summary[Slice.SUMMARY_HEADER_WORDS + action];
+    private void addToTotals(List<Slice.Summary> summaries) {
+        // An action is an operation of the model. No action leads to an initial state.
+        boolean areInitialStates = expandedLevel < 0;
+        if (!areInitialStates) {
+            for (Slice.Summary summary : summaries) {
+                summary.addNewStatesByActionTo(totals.newStatesByAction);
             }
         }
+        if (frontierSize > 0) {
+            totals.addLevel(frontierSize);
+        }
+        totals.add(levelCounts);
+        levelCounts.clear();
     }
 
     /** Tells the observer how far the search is. */
@@ -122,20 +111,24 @@ public final class SearchCoordinator {
         double seconds = (System.nanoTime() - startNanos) / 1e9;
         observer.at(new SearchProgress(
                 totals.depth(),
-                frontier,
+                frontierSize,
                 distinct,
                 distinct / seconds,
                 bytes,
                 RemainingStatesForecast.remainingStates(totals.levels())));
     }
 
-    /** The search result. Call once {@link #hasMore} is false. */
+    /**
+     * The search result. Call once {@link #hasMore} is false.
+     *
+     * @param parents tells from which state each state was reached, which is needed for a trace
+     */
     public SearchResult outcome(ParentLookup parents) {
         if (violations.hasBadStateOrStep()) {
             return violated(new TraceRebuilder(model, parents).violation(violations, expandedLevel));
         }
         // If states remain, the search has stopped at its limit on the number of states.
-        if (hasFrontier) {
+        if (canExpandFurther) {
             String reason = String.format(Locale.ROOT, "more than %,d states", model.maxStates());
             return firstStallOrElse(incomplete(reason), parents);
         }
@@ -144,10 +137,11 @@ public final class SearchCoordinator {
 
     /** Returns the first stall as a violation, if a finished level contains one. If not, returns {@code otherwise}. */
     SearchResult firstStallOrElse(SearchResult otherwise, ParentLookup parents) {
-        if (stallLevel < 0) {
+        Stall stall = firstStall;
+        if (stall == null) {
             return otherwise;
         }
-        return violated(new TraceRebuilder(model, parents).stall(stallLevel, stallPosition));
+        return violated(new TraceRebuilder(model, parents).stall(stall.level(), stall.position()));
     }
 
     private SearchResult exhausted() {

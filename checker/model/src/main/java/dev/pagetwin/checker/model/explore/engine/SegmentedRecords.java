@@ -84,7 +84,7 @@ final class SegmentedRecords {
     }
 
     /** The offset of the record that follows the one at {@code at}. */
-    int offsetOfNextRecord(long[] words, int at) {
+    private int offsetOfNextRecord(long[] words, int at) {
         return recordWords == Model.VARIABLE ? at + (int) words[at] + 1 : at + recordWords;
     }
 
@@ -100,5 +100,46 @@ final class SegmentedRecords {
             last.words = Arrays.copyOf(last.words, size);
         }
         return last;
+    }
+
+    /** A cursor that stands before the first record. */
+    Cursor cursor() {
+        return new Cursor();
+    }
+
+    /** Walks through the records. */
+    final class Cursor {
+        private int segmentIndex = -1;
+
+        /** The number of records in the current segment that follow the current record. */
+        private int recordsLeft;
+
+        // The current record starts at words[offset].
+        private long[] words = NO_WORDS;
+        private int offset;
+
+        /** Goes to the next record, which must exist. */
+        void advance() {
+            if (recordsLeft == 0) {
+                segmentIndex++;
+                Segment segment = segments.get(segmentIndex);
+                words = segment.words();
+                recordsLeft = segment.recordCount();
+                offset = 0;
+            } else {
+                offset = offsetOfNextRecord(words, offset);
+            }
+            recordsLeft--;
+        }
+
+        /** A word of the current record. */
+        long word(int index) {
+            return words[offset + index];
+        }
+
+        /** Appends the current record to another list. If that list has shorter records, it gets only the start. */
+        void copyTo(SegmentedRecords other) {
+            other.addFrom(words, offset);
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.PartitionOwners;
 import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -26,29 +27,20 @@ import java.util.stream.IntStream;
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
 
-    /** The length of the header of a {@link #summary}, which holds the two values below. */
-    static final int SUMMARY_HEADER_WORDS = 2;
-
-    /** The index in a summary of the number of frontier states. */
-    static final int SUMMARY_STATES = 0;
-
-    /** The index in a summary of the bytes used. */
-    static final int SUMMARY_BYTES = 1;
-
     int number;
     int firstPartition;
 
     /** For each partition, the keys of the visited states, as a few sorted arrays (runs); see {@link SortedRuns}. */
     long[][][] visitedRuns = {};
 
-    /** For each of the {@link #chunks}, the {@link StatePosition} of its first state: its partition and its index. */
+    /** The frontier. A <em>chunk</em> is an array of consecutive encoded states of one partition. */
+    long[][] chunks = {};
+
+    /** For each chunk, the {@link StatePosition} of its first state: its partition and its index there. */
     long[] chunkPositions = {};
 
-    /** For each of the {@link #chunks}, the number of its states. */
+    /** For each chunk, the number of its states. */
     int[] chunkSizes = {};
-
-    /** The frontier. A chunk is an array of consecutive encoded states of one partition. */
-    long[][] chunks = {};
 
     /** For each partition, the encoded {@link ParentLinks} from its frontier states to their parents. */
     byte[][] links = {};
@@ -139,19 +131,15 @@ public final class Slice implements Serializable {
         return partition >= firstPartition && partition < firstPartition + partitionCount();
     }
 
-    /**
-     * The statistics that {@link SearchCoordinator} adds up, as one array that Spark can send: the header, then
-     * {@link #newStatesByAction}, then the {@link #report}.
-     */
-    public long[] summary() {
-        long[] summary = new long[SUMMARY_HEADER_WORDS + newStatesByAction.length + report.length];
-        for (int states : chunkSizes) {
-            summary[SUMMARY_STATES] += states;
+    /** The number of frontier states in one of this slice's partitions. */
+    int frontierSizeOf(int partition) {
+        int states = 0;
+        for (int chunk = 0; chunk < chunks.length; chunk++) {
+            if (StatePosition.partitionOf(chunkPositions[chunk]) == partition) {
+                states += chunkSizes[chunk];
+            }
         }
-        summary[SUMMARY_BYTES] = bytes();
-        System.arraycopy(newStatesByAction, 0, summary, SUMMARY_HEADER_WORDS, newStatesByAction.length);
-        System.arraycopy(report, 0, summary, SUMMARY_HEADER_WORDS + newStatesByAction.length, report.length);
-        return summary;
+        return states;
     }
 
     /** The parent links of the frontier states, by partition. */
@@ -159,36 +147,57 @@ public final class Slice implements Serializable {
         return links;
     }
 
-    /**
-     * The slice that owns a partition, if {@code partitions} partitions are spread evenly over {@code slices} slices.
-     * For example, with 64 partitions and 3 slices, the slices start at partitions 0, 21 and 42.
-     */
-    static int ownerOfPartition(int partition, int slices, int partitions) {
-        // This is the last slice whose firstPartitionOf() is at most this partition.
-        return (int) (((long) partition * slices + slices - 1) / partitions);
-    }
-
-    /** The first partition of a slice. */
-    static int firstPartitionOf(int slice, int slices, int partitions) {
-        return (int) ((long) slice * partitions / slices);
-    }
-
-    /** The slice that owns the state with this {@link StatePosition}, and so holds the link to its parent. */
+    /** The number of the slice that owns the state with this {@link StatePosition}, and so holds its link. */
     public static int ownerOfPosition(long position, int slices, int partitions) {
-        return ownerOfPartition(StatePosition.partitionOf(position), slices, partitions);
+        return PartitionOwners.ownerOfPartition(StatePosition.partitionOf(position), slices, partitions);
     }
 
     /** Looks up the parent of the state at {@code position}, given the {@link #links} of the slice that owns it. */
     public static ParentLookup.ParentLink findParentLink(byte[][] links, long position, int slices, int partitions) {
-        int partition = StatePosition.partitionOf(position);
-        int slice = ownerOfPartition(partition, slices, partitions);
-        int firstOfSlice = firstPartitionOf(slice, slices, partitions);
-        ParentLinks.Reader reader =
-                ParentLinks.fromBytes(links[partition - firstOfSlice]).reader();
-        // Each link is stored as a difference from the previous link, so read all links up to that of the state.
-        for (long i = StatePosition.indexOf(position); i >= 0; i--) {
-            reader.next();
+        int owner = ownerOfPosition(position, slices, partitions);
+        int firstPartitionOfOwner = PartitionOwners.firstPartitionOf(owner, slices, partitions);
+        byte[] linksOfPartition = links[StatePosition.partitionOf(position) - firstPartitionOfOwner];
+        return ParentLinks.linkAt(linksOfPartition, StatePosition.indexOf(position));
+    }
+
+    /** The statistics that {@link SearchCoordinator} adds up, as one array that Spark can send. */
+    public long[] summary() {
+        return Summary.encode(this);
+    }
+
+    /** Reads the array of {@link Slice#summary}: a header, then the new states by action, then the report. */
+    record Summary(long[] words, int actionCount) {
+        // The fields of the header, and its length.
+        private static final int FRONTIER_SIZE = 0;
+        private static final int BYTES = 1;
+        private static final int HEADER_WORDS = 2;
+
+        private static long[] encode(Slice slice) {
+            int actionCount = slice.newStatesByAction.length;
+            long[] words = new long[HEADER_WORDS + actionCount + slice.report.length];
+            words[FRONTIER_SIZE] = Arrays.stream(slice.chunkSizes).asLongStream().sum();
+            words[BYTES] = slice.bytes();
+            System.arraycopy(slice.newStatesByAction, 0, words, HEADER_WORDS, actionCount);
+            System.arraycopy(slice.report, 0, words, HEADER_WORDS + actionCount, slice.report.length);
+            return words;
         }
-        return new ParentLookup.ParentLink(reader.parent(), reader.ordinal());
+
+        long frontierSize() {
+            return words[FRONTIER_SIZE];
+        }
+
+        long bytes() {
+            return words[BYTES];
+        }
+
+        void addNewStatesByActionTo(long[] totals) {
+            for (int action = 0; action < actionCount; action++) {
+                totals[action] += words[HEADER_WORDS + action];
+            }
+        }
+
+        void addReportTo(LevelCounts counts, FirstViolations violations) {
+            SliceReport.decodeAndAdd(words, HEADER_WORDS + actionCount, counts, violations);
+        }
     }
 }

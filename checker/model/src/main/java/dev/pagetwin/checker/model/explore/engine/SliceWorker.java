@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.model.explore.engine;
 
+import dev.pagetwin.checker.model.explore.engine.keys.PartitionOwners;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
@@ -32,15 +34,6 @@ public final class SliceWorker {
 
     private final int slices;
 
-    /** The length in longs of a state's key, which identifies the state: 1 or 2. */
-    private final int keyWords;
-
-    /**
-     * The length in longs of a state's payload, its full encoding. It is 0 if the key holds the whole state, and
-     * {@link Model#VARIABLE} if states differ in length.
-     */
-    private final int payloadWords;
-
     /** The violations of properties that the running expansion has found. */
     private final FirstViolations violations = new FirstViolations();
 
@@ -64,42 +57,42 @@ public final class SliceWorker {
         this.partitions = partitions;
         this.partitionBits = Integer.numberOfTrailingZeros(partitions);
         this.slices = slices;
-        this.keyWords = model.keys().words();
-        this.payloadWords = model.payloadWords();
         this.chunkExpander = new ChunkExpander(model, partitionBits, violations);
-        this.successors = new SuccessorBatch(keyWords, /* carriesPayload= */ payloadWords != 0);
+        this.successors = new SuccessorBatch(model.keys().words(), /* hasPayloads= */ model.payloadWords() != 0);
     }
 
     /** The slice before the first level. */
-    public Slice emptySlice(int slice) {
-        int firstPartition = firstPartitionOf(slice);
-        int partitionCount = firstPartitionOf(slice + 1) - firstPartition;
-        return new Slice(slice, firstPartition, partitionCount, model.actions().size());
+    public Slice emptySlice(int sliceNumber) {
+        int firstPartition = firstPartitionOf(sliceNumber);
+        int partitionCount = firstPartitionOf(sliceNumber + 1) - firstPartition;
+        return new Slice(sliceNumber, firstPartition, partitionCount, model.actions().size());
     }
 
-    private int firstPartitionOf(int slice) {
-        return Slice.firstPartitionOf(slice, slices, partitions);
+    private int firstPartitionOf(int sliceNumber) {
+        return PartitionOwners.firstPartitionOf(sliceNumber, slices, partitions);
     }
 
     /** The messages that carry the model's initial states to their slices. */
     public List<ShuffleMessage> initialMessages() {
         chunkExpander.initial(successors);
-        Deque<ShuffleMessage> messages = new ArrayDeque<>();
-        packMessages(messages);
-        return new ArrayList<>(messages);
+        List<ShuffleMessage> messages = new ArrayList<>();
+        packSuccessorsInto(messages);
+        return messages;
     }
 
-    /** Creates an empty cache of the keys that a slice has sent. It saves sending a state again at a later level. */
-    public SentKeys newSentKeys(int slice) {
+    /** Creates an empty cache of the states that a slice has sent. It saves sending a state again at a later level. */
+    public SentKeys newSentKeys(int sliceNumber) {
+        int keyWords = model.keys().words();
         int log2OfSizeLimit = SentKeys.maxSlotBitsForHeap(slices, keyWords, partitions);
-        return new SentKeys(slice, keyWords, partitions, log2OfSizeLimit);
+        return new SentKeys(sliceNumber, keyWords, partitions, log2OfSizeLimit);
     }
 
     /**
-     * Returns the messages that carry the successors of a slice's frontier. The last message is addressed to the slice
-     * itself, and carries its statistics and violations.
+     * Returns the messages that carry the successors of a slice's frontier. The iterator computes them on demand, to
+     * save memory. The last message is the <em>report</em>, which carries the statistics and violations of the
+     * expansion. It is addressed to the slice itself, so that it becomes part of the slice for the next level.
      *
-     * @param sent the keys that the slice has sent at earlier levels. Nothing else may use this cache until the
+     * @param sent the states that the slice has sent at earlier levels. Nothing else may use this cache until the
      *     returned iterator is exhausted
      */
     public Iterator<ShuffleMessage> expand(Slice slice, int level, SentKeys sent) {
@@ -114,7 +107,28 @@ public final class SliceWorker {
         return violations.hasBadStateOrStep();
     }
 
-    /** The messages of one expansion. They are computed on demand, one frontier chunk at a time, to save memory. */
+    /** Builds the next slice from the previous slice and the messages sent to it, sorted by their addresses. */
+    public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
+        return new NextSliceBuilder(model, partitionBits, before).build(messages);
+    }
+
+    /** Packs {@link #successors} into one message for each slice that owns some of them. */
+    private void packSuccessorsInto(Collection<ShuffleMessage> messages) {
+        // A message's address is its destination and a sequence number. The position of the expanded chunk in the
+        // frontier serves as that number, so that the receiver can read the messages in a fixed order.
+        long sequenceNumber = successors.chunkPosition();
+        for (int destination = 0; destination < slices; destination++) {
+            // The successors are sorted by partition, so all successors for one slice are adjacent.
+            int from = successors.startOfPartition(firstPartitionOf(destination));
+            int end = successors.startOfPartition(firstPartitionOf(destination + 1));
+            if (from < end) {
+                long[] words = SuccessorMessage.encode(successors, from, end, model);
+                messages.add(new ShuffleMessage(ShuffleMessage.address(destination, sequenceNumber), words));
+            }
+        }
+    }
+
+    /** The messages of one expansion. Whenever it has no message ready, it expands the next chunk of the frontier. */
     private final class Outbox implements Iterator<ShuffleMessage> {
         private final Slice slice;
         private final SentKeys sent;
@@ -123,7 +137,7 @@ public final class SliceWorker {
         /** The index of the next frontier chunk to expand. */
         private int nextChunk;
 
-        /** Whether the last message, with the slice's statistics, has been added to {@link #ready}. */
+        /** Whether the report, which is the last message, has been added to {@link #ready}. */
         private boolean reportQueued;
 
         private Outbox(Slice slice, SentKeys sent) {
@@ -149,10 +163,9 @@ public final class SliceWorker {
             chunkExpander.expand(successors, position, slice.chunkSizes[nextChunk], slice.chunks[nextChunk]);
             nextChunk++;
             sent.removeAlreadySentFrom(successors);
-            packMessages(ready);
+            packSuccessorsInto(ready);
         }
 
-        /** Sends the statistics and violations of the expansion to this slice itself, as its last message. */
         private void queueReport() {
             long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.REPORT_SEQUENCE_NUMBER);
             ready.add(new ShuffleMessage(ownAddress, SliceReport.encode(chunkExpander.tally(), violations)));
@@ -167,27 +180,5 @@ public final class SliceWorker {
             }
             return ready.removeFirst();
         }
-    }
-
-    /** Packs the successors into one message per destination slice. */
-    private void packMessages(Deque<ShuffleMessage> ready) {
-        for (int slice = 0; slice < slices; slice++) {
-            // The successors are sorted by partition, so all successors for one slice are adjacent.
-            int from = successors.startOfPartition(firstPartitionOf(slice));
-            int end = successors.startOfPartition(firstPartitionOf(slice + 1));
-            if (from < end) {
-                long[] words = SuccessorMessage.encode(successors, from, end, keyWords, payloadWords);
-                // A message's address is its destination and a sequence number. The position of the expanded chunk in
-                // the frontier serves as that number, so that the receiver can read the messages in a fixed order.
-                long sequenceNumber = successors.chunkPosition();
-                long address = ShuffleMessage.address(slice, sequenceNumber);
-                ready.add(new ShuffleMessage(address, words));
-            }
-        }
-    }
-
-    /** Builds the next slice from the previous slice and the messages sent to it, sorted by their addresses. */
-    public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
-        return new NextSliceBuilder(model, partitionBits, before).build(messages);
     }
 }

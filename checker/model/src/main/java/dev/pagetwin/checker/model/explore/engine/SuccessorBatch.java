@@ -14,28 +14,29 @@ import java.util.Arrays;
  * <ul>
  *   <li>The <em>key</em> identifies the state. Its hash selects the state's <em>partition</em>, and so its owner.
  *   <li>The <em>payload</em> is the encoded state. There are no payloads if a state fits into its key.
- *   <li>The <em>origin</em> is a long that says how the state was reached. The top 28 bits are the parent's index in
- *       the chunk. The next 24 bits are the <em>ordinal</em>: 0 for the parent's first successor, and so on. The low 12
- *       bits are the <em>action</em>: a number for the kind of step that was taken.
+ *   <li>The <em>origin</em> says from which parent, and by which step, the state was reached; see
+ *       {@link SuccessorOrigin}.
  * </ul>
  *
  * <p>The successors are sorted by partition, and within a partition in the order in which they were found.
  */
 final class SuccessorBatch {
-    private static final int ACTION_BITS = 12;
-    private static final int ORDINAL_BITS = 24;
-    static final int MAX_ORDINALS = 1 << ORDINAL_BITS;
-
     private final int keyWords;
     private final boolean hasPayloads;
     private long chunkPosition;
+
+    /** The index of each partition's first successor, followed by the number of all successors. */
     private int[] partitionStarts = new int[0];
+
+    // The parallel arrays.
     private long[] keys = new long[0];
     private long[] origins = new long[0];
     private int[] payloadOffsets = new int[0];
-    private long[] payload = new long[0];
-    /** The number of longs at the start of {@link #payload} that are filled. */
-    private int payloadUsed;
+
+    /** All payloads, one after the other, in the order in which they were found. */
+    private long[] payloads = new long[0];
+
+    private int payloadWordsUsed;
 
     /**
      * @param keyWords the length of a key in longs: 1 or 2
@@ -46,7 +47,7 @@ final class SuccessorBatch {
         this.hasPayloads = hasPayloads;
     }
 
-    /** The position of the chunk's first parent among the states of its depth. Batches arrive in this order. */
+    /** The {@link StatePosition} of the chunk's first parent. */
     long chunkPosition() {
         return chunkPosition;
     }
@@ -54,11 +55,6 @@ final class SuccessorBatch {
     /** The number of successors. */
     int size() {
         return partitionStarts.length == 0 ? 0 : partitionStarts[partitionStarts.length - 1];
-    }
-
-    /** The start index of each partition's successors, followed by the total count. */
-    int[] partitionStarts() {
-        return partitionStarts;
     }
 
     int startOfPartition(int partition) {
@@ -69,13 +65,18 @@ final class SuccessorBatch {
         return partitionStarts[partition + 1];
     }
 
+    /** Moves the end of a partition, which is also the start of the next one, after successors were removed. */
+    void setEndOfPartition(int partition, int end) {
+        partitionStarts[partition + 1] = end;
+    }
+
     long[] keys() {
         return keys;
     }
 
     /** All payloads, one after the other. */
     long[] payload() {
-        return payload;
+        return payloads;
     }
 
     /** The offset of each successor in {@link #payload()}. */
@@ -87,42 +88,38 @@ final class SuccessorBatch {
         return origins;
     }
 
-    static int parentIndexOf(long origin) {
-        return (int) (origin >>> (ACTION_BITS + ORDINAL_BITS));
+    /** Moves a successor to another index, and overwrites the successor there. */
+    void move(int from, int to) {
+        System.arraycopy(keys, from * keyWords, keys, to * keyWords, keyWords);
+        origins[to] = origins[from];
+        if (hasPayloads) {
+            payloadOffsets[to] = payloadOffsets[from];
+        }
     }
 
-    static int ordinalOf(long origin) {
-        return (int) (origin >>> ACTION_BITS) & (MAX_ORDINALS - 1);
-    }
-
-    static int actionOf(long origin) {
-        return (int) origin & ((1 << ACTION_BITS) - 1);
-    }
-
-    static long packOrigin(int parent, int ordinal, int action) {
-        return ((long) parent << ORDINAL_BITS | ordinal) << ACTION_BITS | action;
-    }
-
-    /** Starts a batch for the chunk whose first state has this position. */
-    void begin(long firstParentPosition) {
-        chunkPosition = firstParentPosition;
-        payloadUsed = 0;
+    /**
+     * Starts a batch for the chunk whose first parent has this position. The caller then appends each successor's
+     * payload as it is found, and adds the keys and origins at the end, with {@link #fillSortedByPartition}.
+     */
+    void begin(long position) {
+        chunkPosition = position;
+        payloadWordsUsed = 0;
     }
 
     /** Appends a payload, and returns its offset. With {@code withLength}, the payload's length is stored first. */
     int appendPayload(long[] words, int from, int length, boolean withLength) {
-        int need = payloadUsed + length + 1;
-        if (need > payload.length) {
-            int grownLength = payload.length + payload.length / 2 + 256;
-            payload = Arrays.copyOf(payload, Math.max(need, grownLength));
+        int neededWords = payloadWordsUsed + length + 1;
+        if (neededWords > payloads.length) {
+            int grownLength = payloads.length + payloads.length / 2 + 256;
+            payloads = Arrays.copyOf(payloads, Math.max(neededWords, grownLength));
         }
-        int at = payloadUsed;
+        int offset = payloadWordsUsed;
         if (withLength) {
-            payload[payloadUsed++] = length;
+            payloads[payloadWordsUsed++] = length;
         }
-        System.arraycopy(words, from, payload, payloadUsed, length);
-        payloadUsed += length;
-        return at;
+        System.arraycopy(words, from, payloads, payloadWordsUsed, length);
+        payloadWordsUsed += length;
+        return offset;
     }
 
     /**
@@ -136,16 +133,9 @@ final class SuccessorBatch {
      */
     void fillSortedByPartition(
             long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
-        int[] nextIndexByPartition = computeStarts(histogram);
-        if (origins.length < count) {
-            // Leave some room for a slightly larger batch.
-            int room = count + count / 8;
-            keys = new long[room * keyWords];
-            origins = new long[room];
-            if (hasPayloads) {
-                payloadOffsets = new int[room];
-            }
-        }
+        computePartitionStarts(histogram);
+        makeRoomFor(count);
+        int[] nextIndexByPartition = Arrays.copyOf(partitionStarts, histogram.length);
         for (int i = 0; i < count; i++) {
             long hash = KeyHash.ofKeyAt(foundKeys, i * keyWords, keyWords);
             int partition = KeyHash.partitionOf(hash, partitionBits);
@@ -163,14 +153,24 @@ final class SuccessorBatch {
         }
     }
 
-    /** Computes where each partition starts, and returns a copy of these indices. */
-    private int[] computeStarts(int[] histogram) {
+    private void computePartitionStarts(int[] histogram) {
         if (partitionStarts.length != histogram.length + 1) {
             partitionStarts = new int[histogram.length + 1];
         }
-        for (int p = 0; p < histogram.length; p++) {
-            partitionStarts[p + 1] = partitionStarts[p] + histogram[p];
+        for (int partition = 0; partition < histogram.length; partition++) {
+            partitionStarts[partition + 1] = partitionStarts[partition] + histogram[partition];
         }
-        return Arrays.copyOf(partitionStarts, histogram.length);
+    }
+
+    /** Replaces the parallel arrays if they are too short. The new ones leave room for a slightly larger batch. */
+    private void makeRoomFor(int count) {
+        if (origins.length < count) {
+            int capacity = count + count / 8;
+            keys = new long[capacity * keyWords];
+            origins = new long[capacity];
+            if (hasPayloads) {
+                payloadOffsets = new int[capacity];
+            }
+        }
     }
 }

@@ -10,9 +10,9 @@ import java.util.Arrays;
  * this class sorts the successors into a {@link SuccessorBatch}, which is sent to other threads. The arrays are reused
  * for the next chunk.
  *
- * <p>A successor's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. Its <em>origin</em> packs
- * its parent and the step from there into a long. The hash of the key selects a <em>partition</em>: the share of all
- * states to which the successor belongs. The batch is sorted by partition.
+ * <p>A successor's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. Its
+ * {@linkplain SuccessorOrigin origin} says how it was reached. The hash of the key selects a <em>partition</em>: the
+ * share of all states to which the successor belongs. The batch is sorted by partition.
  */
 final class SuccessorCollector {
     /** The number of successors for which the arrays have room at first. */
@@ -52,6 +52,7 @@ final class SuccessorCollector {
         this.keys = new long[keyWords * INITIAL_CAPACITY];
         this.origins = new long[INITIAL_CAPACITY];
         this.payloadOffsets = new int[hasPayloads ? INITIAL_CAPACITY : 0];
+        // A placeholder until the first beginChunk().
         this.batch = new SuccessorBatch(keyWords, hasPayloads);
     }
 

@@ -44,9 +44,9 @@ final class SuccessorMessage {
     private int payloadOffset;
 
     /** Starts to read a message. */
-    SuccessorMessage(ShuffleMessage message, int keyWords, int payloadWords) {
-        this.keyWords = keyWords;
-        this.payloadWords = payloadWords;
+    SuccessorMessage(ShuffleMessage message, Model model) {
+        this.keyWords = model.keys().words();
+        this.payloadWords = model.payloadWords();
         // The sender uses the first parent's position as the message's sequence number.
         this.firstParentPosition = ShuffleMessage.sequenceNumber(message.address());
         this.words = message.words();
@@ -56,7 +56,9 @@ final class SuccessorMessage {
     }
 
     /** Encodes the successors of a batch whose indices are in [from, end). */
-    static long[] encode(SuccessorBatch batch, int from, int end, int keyWords, int payloadWords) {
+    static long[] encode(SuccessorBatch batch, int from, int end, Model model) {
+        int keyWords = model.keys().words();
+        int payloadWords = model.payloadWords();
         int count = end - from;
         int originsOffset = KEYS_OFFSET + count * keyWords;
         int payloadsOffset = originsOffset + count;
@@ -100,7 +102,7 @@ final class SuccessorMessage {
                 return;
             }
             long origin = words[originsOffset + nextIndex];
-            long parentPosition = firstParentPosition + SuccessorBatch.parentIndexOf(origin);
+            long parentPosition = firstParentPosition + SuccessorOrigin.parentIndexOf(origin);
             inbox.add(words, keyOffset, payloadOffset, hash, parentPosition, origin);
             payloadOffset += payloadLength(words, payloadOffset, payloadWords);
             nextIndex++;

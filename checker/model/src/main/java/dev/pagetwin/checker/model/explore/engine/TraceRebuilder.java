@@ -22,69 +22,71 @@ final class TraceRebuilder {
     /** Checks the state that was loaded into it last, and passes each successor of that state to a {@link Sink}. */
     private final Expander expander;
 
-    private final Picker picker;
+    private final SuccessorPicker picker;
     private final ParentLookup parents;
 
     TraceRebuilder(Model model, ParentLookup parents) {
         this.expander = model.expander();
-        this.picker = new Picker(model.payloadWords());
+        this.picker = new SuccessorPicker(/* hasPayloads= */ model.payloadWords() != 0);
         this.parents = parents;
     }
 
-    /** Builds the violation, with its trace, for the first bad state or bad step that was found in this level. */
+    /** Builds the violation, with its trace, for the first state or step of this level that breaks a property. */
     SearchResult.Violation violation(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
-            loadPicked();
-            return violation(expander.violation(), trace, /* ofProgress= */ false);
+            loadPickedState();
+            return new SearchResult.Violation(requireRepeated(expander.violation()), trace, /* ofProgress= */ false);
         }
         // No state is bad, but a step violates a property. The trace leads to the state before that step, and takes it.
         Deque<Integer> ordinals = ordinalsLeadingTo(level, found.badStepParentPosition());
         ordinals.addLast(found.badStepOrdinal());
         ShortestTrace trace = replay(ordinals);
-        return violation(picker.brokenProperty, trace, /* ofProgress= */ false);
+        return new SearchResult.Violation(requireRepeated(picker.propertyBrokenByStep), trace, /* ofProgress= */ false);
     }
 
-    /** Builds the violation, with its trace, for a state that cannot make progress. */
+    /** Builds the violation, with its trace, for a state that cannot make progress, as in a deadlock. */
     SearchResult.Violation stall(int level, long position) {
         ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
-        loadPicked();
-        // The expander reports a lack of progress only while it expands the state.
+        loadPickedState();
+        // The expander reports a stall only while it expands the state. No successor is picked this time.
         expander.expand(picker);
-        return violation(picker.brokenProgressProperty, trace, /* ofProgress= */ true);
+        return new SearchResult.Violation(requireRepeated(picker.propertyBrokenByStall), trace, /* ofProgress= */ true);
     }
 
-    private static SearchResult.Violation violation(
-            @Nullable String brokenProperty, ShortestTrace trace, boolean ofProgress) {
-        // The search has seen a violation here. If the replay sees none, the model has behaved differently.
+    /**
+     * Returns the name of the property that the replay has broken. The search saw a violation, so there must be one.
+     */
+    private static String requireRepeated(@Nullable String brokenProperty) {
         if (brokenProperty == null) {
             throw new TraceNotRepeated("the model's property check is not deterministic");
         }
-        return new SearchResult.Violation(brokenProperty, trace, ofProgress);
+        return brokenProperty;
     }
 
     /** Takes the steps with these ordinals. The first ordinal selects the initial state. */
     private ShortestTrace replay(Deque<Integer> ordinals) {
-        picker.want(ordinals.removeFirst());
+        picker.prepareToPick(ordinals.removeFirst());
         expander.emitInitialStates(picker);
-        long[] initial = picker.state();
+        long[] initial = picker.pickedState();
         List<ShortestTrace.Step> steps = new ArrayList<>();
         for (int ordinal : ordinals) {
-            loadPicked();
-            picker.want(ordinal);
+            loadPickedState();
+            picker.prepareToPick(ordinal);
             expander.expand(picker);
-            steps.add(new ShortestTrace.Step(picker.action, ordinal, picker.state()));
+            steps.add(new ShortestTrace.Step(picker.pickedAction, ordinal, picker.pickedState()));
         }
         return new ShortestTrace(initial, steps);
     }
 
     /** Loads the state that was picked last into the expander. */
-    private void loadPicked() {
+    private void loadPickedState() {
         // Only the last step of a trace may violate a property, and nothing is loaded after such a step.
-        if (picker.brokenProperty != null) {
+        if (picker.propertyBrokenByStep != null) {
             throw new TraceNotRepeated("the model's steps are not deterministic");
         }
-        expander.load(picker.state(), 0, picker.state().length);
+        long[] state = picker.pickedState();
+        expander.load(state, 0, state.length);
     }
 
     private Deque<Integer> ordinalsLeadingTo(int lastLevel, long lastPosition) {
@@ -98,77 +100,82 @@ final class TraceRebuilder {
         return ordinals;
     }
 
-    /** Receives all successors of a state, and keeps only the one whose ordinal was passed to {@link #want}. */
-    private static final class Picker implements Sink {
-        /** The length of an encoded state in longs, or 0 if a state is just its one-word key. */
-        private final int payloadWords;
+    /** Receives all steps from a state, and keeps only the one with the wanted ordinal. */
+    private static final class SuccessorPicker implements Sink {
+        private static final int NOT_PICKED = -1;
 
-        /** How many more successors to skip before picking one. Negative after the pick. */
-        private int toSkip;
+        /** Whether states have a full encoding (payload) beside their key. If not, a state is its key of one long. */
+        private final boolean hasPayloads;
 
-        /** The number for the kind of the picked step, or -1 if nothing was picked yet. */
-        private int action;
+        private int wantedOrdinal;
 
-        private long[] state = {};
+        /** The ordinal of the step that is received next. */
+        private int ordinal;
+
+        /** The number for the kind of the picked step, or {@link #NOT_PICKED}. */
+        private int pickedAction;
+
+        private long[] pickedState = {};
 
         /** The property that the picked step violates, or null. */
-        private @Nullable String brokenProperty;
+        private @Nullable String propertyBrokenByStep;
 
-        /** The progress property that the expanded state violates, or null. */
-        private @Nullable String brokenProgressProperty;
+        /** The property that the expanded state violates by making no progress, or null. */
+        private @Nullable String propertyBrokenByStall;
 
-        private Picker(int payloadWords) {
-            this.payloadWords = payloadWords;
+        private SuccessorPicker(boolean hasPayloads) {
+            this.hasPayloads = hasPayloads;
         }
 
-        private void want(int ordinal) {
-            toSkip = ordinal;
-            action = -1;
+        private void prepareToPick(int wanted) {
+            wantedOrdinal = wanted;
+            ordinal = 0;
+            pickedAction = NOT_PICKED;
         }
 
-        private long[] state() {
-            if (action < 0) {
+        private long[] pickedState() {
+            if (pickedAction < 0) {
                 throw new TraceNotRepeated("the model's successors are not deterministic");
             }
-            return state;
+            return pickedState;
         }
 
-        private void offer(int byAction, long[] words) {
-            boolean isWanted = toSkip == 0;
-            toSkip--;
-            if (isWanted) {
-                action = byAction;
-                state = words;
+        private void pickIfWanted(int action, long[] state) {
+            if (ordinal == wantedOrdinal) {
+                pickedAction = action;
+                pickedState = state;
             }
+            ordinal++;
         }
 
         @Override
-        public void successor(int byAction, long key) {
-            offer(byAction, new long[] {key});
+        public void successor(int action, long key) {
+            pickIfWanted(action, new long[] {key});
         }
 
         @Override
-        public void successor(int byAction, long hi, long lo, long[] words, int from, int length) {
-            // hi and lo are the halves of the state's key. A key of one word is in lo.
-            offer(byAction, payloadWords == 0 ? new long[] {lo} : Arrays.copyOfRange(words, from, from + length));
+        public void successor(int action, long hi, long lo, long[] words, int from, int length) {
+            // hi and lo are the halves of the state's key. A key of one long is in lo.
+            pickIfWanted(action, hasPayloads ? Arrays.copyOfRange(words, from, from + length) : new long[] {lo});
         }
 
         @Override
-        public void selfLoop(int byAction) {
-            toSkip--;
+        public void selfLoop(int action) {
+            // A step back to the same state has an ordinal too, but is never part of a shortest trace.
+            ordinal++;
         }
 
         @Override
-        public void violatingTransition(int byAction, String broken) {
-            if (toSkip == 0) {
-                brokenProperty = broken;
+        public void violatingTransition(int action, String property) {
+            if (ordinal == wantedOrdinal) {
+                propertyBrokenByStep = property;
             }
-            offer(byAction, new long[0]);
+            pickIfWanted(action, /* state= */ new long[0]);
         }
 
         @Override
-        public void stateStalls(String reason) {
-            brokenProgressProperty = reason;
+        public void stateStalls(String property) {
+            propertyBrokenByStall = property;
         }
 
         @Override

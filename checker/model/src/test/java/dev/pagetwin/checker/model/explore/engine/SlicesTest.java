@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.explore.ExplorationSettings;
 import dev.pagetwin.checker.model.explore.PairModel;
 import dev.pagetwin.checker.model.explore.engine.keys.ArrivedKeys;
 import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
+import dev.pagetwin.checker.model.explore.engine.keys.PartitionOwners;
 import dev.pagetwin.checker.model.explore.engine.keys.SortedRuns;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.ByteArrayInputStream;
@@ -186,7 +187,7 @@ class SlicesTest {
                 origins[i] = keys[i * width];
                 histogram[KeyHash.partitionOf(KeyHash.ofKeyAt(keys, i * width, width), 2)]++;
             }
-            SuccessorBatch batch = new SuccessorBatch(width, /* carriesPayload= */ false);
+            SuccessorBatch batch = new SuccessorBatch(width, /* hasPayloads= */ false);
             batch.fillSortedByPartition(keys, origins, new int[0], 100, histogram, 2);
             sent.removeAlreadySentFrom(batch);
             Set<Long> kept = new HashSet<>();
@@ -211,10 +212,10 @@ class SlicesTest {
     void everyPartitionIsInOneSlice() {
         for (int slices = 1; slices <= PARTITIONS; slices++) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                int slice = Slice.ownerOfPartition(partition, slices, PARTITIONS);
+                int slice = PartitionOwners.ownerOfPartition(partition, slices, PARTITIONS);
                 assertThat(partition)
-                        .isGreaterThanOrEqualTo(Slice.firstPartitionOf(slice, slices, PARTITIONS))
-                        .isLessThan(Slice.firstPartitionOf(slice + 1, slices, PARTITIONS));
+                        .isGreaterThanOrEqualTo(PartitionOwners.firstPartitionOf(slice, slices, PARTITIONS))
+                        .isLessThan(PartitionOwners.firstPartitionOf(slice + 1, slices, PARTITIONS));
             }
         }
         assertThatThrownBy(() -> new SliceWorker(new Dials(2, 2, Dials.Form.FIXED), PARTITIONS, PARTITIONS + 1))

@@ -4,18 +4,18 @@ import java.util.BitSet;
 
 /**
  * A set that finds the duplicates among the new states of a breadth-first search. It holds a <em>key</em> for each
- * state: one or two longs that identify the state. The search divides the states into <em>partitions</em> by hash, and
- * each partition uses one such set for each level (depth). {@code PartitionInbox} adds the keys as the states arrive.
- * It drops the states that arrive twice, and the states that an earlier level has visited.
+ * state: one or two longs that identify the state. A key is passed as an array and an offset. Each key gets an
+ * <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
  *
- * <p>The set is an open-addressing hash table with linear probing. A key is passed as an array and an offset. Each key
- * gets an <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
- *
- * <p>The keys of earlier levels are kept in <em>runs</em>: plain arrays of keys, sorted by hash (see
- * {@link SortedRuns}). In this table, a higher hash selects a higher slot, so the table is almost sorted by hash too.
- * Looking up all keys of a run, or turning the table into a run, is therefore one sequential pass over memory.
+ * <p>The set is an open-addressing hash table with linear probing. It serves one level (depth) of the search. The keys
+ * of earlier levels are kept in <em>runs</em>: plain arrays of keys, sorted by hash (see {@link SortedRuns}). In this
+ * table, a higher hash selects a higher slot, so the table is almost sorted by hash too. Looking up all keys of a run,
+ * or turning the table into a run, is therefore one sequential pass over memory.
  */
 public final class ArrivedKeys {
+    /** The arrival number of a free slot. */
+    private static final int FREE = -1;
+
     private static final int MIN_CAPACITY = 64;
 
     /** The most keys for which the table is sized in advance. */
@@ -32,7 +32,7 @@ public final class ArrivedKeys {
     /** The key in each slot, {@link #keyWords} longs per slot. */
     private long[] slots;
 
-    /** For each slot, the arrival number of its key plus 1, or 0 if the slot is free. */
+    /** For each slot, the arrival number of its key plus 1. A new array of zeros thus means that all slots are free. */
     private int[] arrivalNumbersPlusOne;
 
     private int size;
@@ -58,9 +58,8 @@ public final class ArrivedKeys {
         if (isOccupied(slot)) {
             return false;
         }
-        int arrivalNumber = size;
+        put(slot, keys, offset, /* arrivalNumber= */ size);
         size++;
-        put(slot, keys, offset, arrivalNumber + 1);
         boolean isOverHalfFull = 2L * size > capacity;
         if (isOverHalfFull) {
             grow();
@@ -68,23 +67,18 @@ public final class ArrivedKeys {
         return true;
     }
 
-    /**
-     * Whether the slot is occupied. A free slot holds the key zero, but zero is also a valid key. So for that key, the
-     * slot's arrival number decides.
-     */
-    private boolean isOccupied(int slot) {
-        boolean hasNonZeroKey = keyWords == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
-        return hasNonZeroKey || arrivalNumbersPlusOne[slot] != 0;
-    }
-
-    /** The arrival number of the key at this offset, or -1. */
-    private int arrivalNumberOf(long[] keys, int offset) {
-        int slot = findSlot(keys, offset, KeyHash.ofKeyAt(keys, offset, keyWords));
+    private int arrivalNumberAt(int slot) {
         return arrivalNumbersPlusOne[slot] - 1;
     }
 
+    /** Whether a slot holds a key. The first test is only a shortcut, which saves reading a second array. */
+    private boolean isOccupied(int slot) {
+        boolean hasNonZeroKey = keyWords == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
+        return hasNonZeroKey || arrivalNumberAt(slot) != FREE;
+    }
+
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
-    private static int homeSlot(long hash, int capacity) {
+    private int homeSlot(long hash) {
         // This is hash * capacity / 2^32.
         return (int) ((Integer.toUnsignedLong((int) hash) * capacity) >>> Integer.SIZE);
     }
@@ -96,31 +90,28 @@ public final class ArrivedKeys {
 
     /** Probes for a key of one word. */
     private int findSlot(long key, long hash) {
-        long[] table = slots;
-        int max = capacity;
-        int slot = homeSlot(hash, max);
-        long occupant = table[slot];
-        // Skip the slots that other keys occupy. The second half of the condition is isOccupied(slot), written out.
-        while (occupant != key && (occupant != 0 || arrivalNumbersPlusOne[slot] != 0)) {
-            slot = slot + 1 == max ? 0 : slot + 1;
-            occupant = table[slot];
+        int slot = homeSlot(hash);
+        while (slots[slot] != key && isOccupied(slot)) {
+            slot = slotAfter(slot);
         }
         return slot;
     }
 
     /** Probes for a key of two words. */
     private int findSlot(long hi, long lo, long hash) {
-        long[] table = slots;
-        int max = capacity;
-        int slot = homeSlot(hash, max);
-        while (isOccupied(slot) && (table[2 * slot] != hi || table[2 * slot + 1] != lo)) {
-            slot = slot + 1 == max ? 0 : slot + 1;
+        int slot = homeSlot(hash);
+        while (isOccupied(slot) && (slots[2 * slot] != hi || slots[2 * slot + 1] != lo)) {
+            slot = slotAfter(slot);
         }
         return slot;
     }
 
-    private void put(int slot, long[] keys, int offset, int arrivalNumberPlusOne) {
-        arrivalNumbersPlusOne[slot] = arrivalNumberPlusOne;
+    private int slotAfter(int slot) {
+        return slot + 1 == capacity ? 0 : slot + 1;
+    }
+
+    private void put(int slot, long[] keys, int offset, int arrivalNumber) {
+        arrivalNumbersPlusOne[slot] = arrivalNumber + 1;
         slots[slot * keyWords] = keys[offset];
         if (keyWords == 2) {
             slots[2 * slot + 1] = keys[offset + 1];
@@ -134,15 +125,16 @@ public final class ArrivedKeys {
             throw new IllegalStateException("a partition has too many states: use more shards");
         }
         long[] oldSlots = slots;
-        int[] oldNumbers = arrivalNumbersPlusOne;
+        int[] oldNumbersPlusOne = arrivalNumbersPlusOne;
         capacity = (int) wanted;
         slots = new long[capacity * keyWords];
         arrivalNumbersPlusOne = new int[capacity];
-        for (int i = 0; i < oldNumbers.length; i++) {
-            if (oldNumbers[i] != 0) {
-                int offset = i * keyWords;
+        for (int oldSlot = 0; oldSlot < oldNumbersPlusOne.length; oldSlot++) {
+            int arrivalNumber = oldNumbersPlusOne[oldSlot] - 1;
+            if (arrivalNumber != FREE) {
+                int offset = oldSlot * keyWords;
                 int slot = findSlot(oldSlots, offset, KeyHash.ofKeyAt(oldSlots, offset, keyWords));
-                put(slot, oldSlots, offset, oldNumbers[i]);
+                put(slot, oldSlots, offset, arrivalNumber);
             }
         }
     }
@@ -155,60 +147,38 @@ public final class ArrivedKeys {
         }
         for (long[] run : runs) {
             for (int offset = 0; offset < run.length; offset += keyWords) {
-                int number = arrivalNumberOf(run, offset);
-                if (number >= 0) {
-                    found.set(number);
+                int slot = findSlot(run, offset, KeyHash.ofKeyAt(run, offset, keyWords));
+                if (arrivalNumberAt(slot) != FREE) {
+                    found.set(arrivalNumberAt(slot));
                 }
             }
         }
         return found;
     }
 
-    /** A sorted run of all keys whose arrival number is not in {@code duplicates}. */
-    public long[] sortedRunWithout(BitSet duplicates) {
-        // First add the keys in table order, except for those whose probing has wrapped around.
-        long[] run = new long[(size - duplicates.cardinality()) * keyWords];
-        int runSize = 0;
+    /** A sorted run of all keys whose arrival number is not in {@code excluded}. */
+    public long[] sortedRunWithout(BitSet excluded) {
+        long[] run = new long[(size - excluded.cardinality()) * keyWords];
+        int keysInRun = 0;
+        // Inserting is cheap if the keys come almost sorted, as they do in table order. The exception is a key whose
+        // probing has wrapped around: it has a high hash, but sits at the start of the table. Those keys are added
+        // last.
         for (int slot = 0; slot < capacity; slot++) {
-            if (!isWrapped(slot)) {
-                runSize = insertSorted(run, runSize, slot, duplicates);
+            if (arrivalNumberAt(slot) != FREE && !isWrapped(slot) && !excluded.get(arrivalNumberAt(slot))) {
+                SortedRuns.insert(run, keysInRun++, slots, slot * keyWords, keyWords);
             }
         }
-        // A key that wrapped around has a high hash, and belongs at the end of the run. All such keys sit at the start
-        // of the table, before the first free slot.
-        for (int slot = 0; arrivalNumbersPlusOne[slot] != 0; slot++) {
-            if (isWrapped(slot)) {
-                runSize = insertSorted(run, runSize, slot, duplicates);
+        // All wrapped keys sit before the first free slot.
+        for (int slot = 0; arrivalNumberAt(slot) != FREE; slot++) {
+            if (isWrapped(slot) && !excluded.get(arrivalNumberAt(slot))) {
+                SortedRuns.insert(run, keysInRun++, slots, slot * keyWords, keyWords);
             }
         }
         return run;
     }
 
-    /** Whether probing for the key in this slot wrapped around the end of the table. */
+    /** Whether probing for the key in this occupied slot wrapped around the end of the table. */
     private boolean isWrapped(int slot) {
-        return arrivalNumbersPlusOne[slot] != 0
-                && homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords), capacity) > slot;
-    }
-
-    /**
-     * Inserts the key in a slot into the run, unless the slot is free or the key is a duplicate. This is one step of
-     * insertion sort, which is cheap on almost sorted input. Returns the new number of keys in the run.
-     */
-    private int insertSorted(long[] run, int runSize, int slot, BitSet duplicates) {
-        if (arrivalNumbersPlusOne[slot] == 0 || duplicates.get(arrivalNumbersPlusOne[slot] - 1)) {
-            return runSize;
-        }
-        int index = runSize;
-        while (index > 0 && sortsAfterSlot(run, index - 1, slot)) {
-            System.arraycopy(run, (index - 1) * keyWords, run, index * keyWords, keyWords);
-            index--;
-        }
-        System.arraycopy(slots, slot * keyWords, run, index * keyWords, keyWords);
-        return runSize + 1;
-    }
-
-    /** Whether the key with this index in the run sorts after the key in the slot. */
-    private boolean sortsAfterSlot(long[] run, int index, int slot) {
-        return SortedRuns.compare(run, index * keyWords, slots, slot * keyWords, keyWords) > 0;
+        return homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords)) > slot;
     }
 }

@@ -22,6 +22,19 @@ public final class SortedRuns {
         return Long.compare(left[leftOffset + 1], right[rightOffset + 1]);
     }
 
+    /**
+     * Inserts the key at {@code keys[offset]} into a run that holds {@code keysInRun} keys and has room for more. This
+     * is one step of insertion sort.
+     */
+    static void insert(long[] run, int keysInRun, long[] keys, int offset, int keyWords) {
+        int index = keysInRun;
+        while (index > 0 && compare(run, (index - 1) * keyWords, keys, offset, keyWords) > 0) {
+            System.arraycopy(run, (index - 1) * keyWords, run, index * keyWords, keyWords);
+            index--;
+        }
+        System.arraycopy(keys, offset, run, index * keyWords, keyWords);
+    }
+
     /** Merges two runs that have no key in common. */
     public static long[] merged(long[] left, long[] right, int keyWords) {
         long[] merged = new long[left.length + right.length];
