@@ -126,7 +126,7 @@ public final class JavaLocks implements StepGuard {
         }
         locks.dropExitedMonitors();
         Key key = locks.keyOfExplicitLock(lock);
-        return locks.rules.isBusy(new LockAcquisition(key, place, /* shared= */ false));
+        return locks.rules.decideWhetherTrylockFails(new LockAcquisition(key, place, /* shared= */ false));
     }
 
     /**

@@ -83,7 +83,7 @@ final class LocksInC {
 
     /** Whether the test pretends that another task holds the lock, in order to make a trylock fail. */
     private boolean isHeldByAnotherTask(int address, LockAcquisition request) {
-        return address != RCU_ADDRESS && rules.isBusy(request);
+        return address != RCU_ADDRESS && rules.decideWhetherTrylockFails(request);
     }
 
     /** @throws Trap if the lock is not held */
@@ -101,7 +101,7 @@ final class LocksInC {
 
     /** Forgets the locks in a block that is freed, since another lock may later get the same address. */
     void forgetLocksIn(int blockAddress, int blockBytes) {
-        rules.forget(lock -> addressOf(lock) >= blockAddress && addressOf(lock) < blockAddress + blockBytes);
+        rules.forgetFreedLocks(lock -> addressOf(lock) >= blockAddress && addressOf(lock) < blockAddress + blockBytes);
     }
 
     // ---- snapshots

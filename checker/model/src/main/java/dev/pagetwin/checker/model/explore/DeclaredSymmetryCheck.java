@@ -155,13 +155,13 @@ final class DeclaredSymmetryCheck {
         if (kind != IdKinds.MM && hasLargeFoliosOrSeveralDevices) {
             // The frames or slots of a large folio must stay together, and so must the slots of a device.
             List<int[]> permutations =
-                    kind == IdKinds.PAGE ? FolioPermutations.frames(bounds) : FolioPermutations.slots(bounds);
+                    kind == IdKinds.FRAME ? FolioPermutations.frames(bounds) : FolioPermutations.slots(bounds);
             // Avoid the first permutation, which is the identity and tests nothing.
             return permutations.get(randomNonZeroBelow(permutations.size()));
         }
         int count = switch (kind) {
             case IdKinds.MM -> bounds.mms();
-            case IdKinds.PAGE -> bounds.pages();
+            case IdKinds.FRAME -> bounds.pages();
             default -> bounds.slots();
         };
         // Rotate the ids by a random distance.
@@ -181,7 +181,7 @@ final class DeclaredSymmetryCheck {
             Object value = arg.of(op);
             if (kind == IdKinds.MM && value instanceof MmId mm) {
                 value = MmId.of(newIds[mm.index()]);
-            } else if (kind == IdKinds.PAGE && value instanceof Pfn page) {
+            } else if (kind == IdKinds.FRAME && value instanceof Pfn page) {
                 value = Pfn.of(newIds[page.index()]);
             } else if (kind == IdKinds.SLOT && value instanceof SlotId slot) {
                 value = SlotId.of(newIds[slot.index()]);

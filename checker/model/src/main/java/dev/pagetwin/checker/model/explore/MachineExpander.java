@@ -81,7 +81,7 @@ abstract class MachineExpander implements Expander {
     final void emitSpecification(int action, Machine after, Sink sink) {
         Bits encoding = encoder.encode(after);
         long[] words = encoding.array();
-        int length = encoding.words();
+        int length = encoding.wordCount();
         Fingerprint fingerprint = encoder.fingerprintOf(words, length);
         Canonicalizer canonicalizer = encoder.canonicalizer();
         if (canonicalizer == null) {

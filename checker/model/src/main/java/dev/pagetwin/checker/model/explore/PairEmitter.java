@@ -38,7 +38,7 @@ final class PairEmitter {
     /** Encodes a successor. The implementation must stay in this state until the successor is emitted. */
     void encode(Machine spec, Snapshot snapshot) {
         Bits specEncoding = specEncoder.encode(spec);
-        int specWords = specEncoding.words();
+        int specWords = specEncoding.wordCount();
         length = specWords + snapshot.packedWords();
         if (words.length < length) {
             words = Arrays.copyOf(words, 2 * length);

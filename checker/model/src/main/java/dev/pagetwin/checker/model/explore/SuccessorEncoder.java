@@ -59,7 +59,7 @@ final class SuccessorEncoder {
     }
 
     Fingerprint keyOf(Bits canonicalEncoding) {
-        key.compute(canonicalEncoding.array(), 0, canonicalEncoding.words());
+        key.compute(canonicalEncoding.array(), 0, canonicalEncoding.wordCount());
         return key;
     }
 }

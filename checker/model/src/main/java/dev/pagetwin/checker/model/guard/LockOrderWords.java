@@ -88,6 +88,6 @@ public final class LockOrderWords {
             LockAcquisition next = taken.remove(taken.size() - 1);
             orders.add(new Order(taken, next));
         }
-        rules.load(orders);
+        rules.restoreOrders(orders);
     }
 }

@@ -142,7 +142,7 @@ public final class LockRules {
      * Decides whether a trylock fails, and remembers a failure for {@link #hasTrylockFailed}. A trylock fails only if
      * the test has asked {@link BusyLock} to pretend that another CPU holds the lock, and that would be possible.
      */
-    public boolean isBusy(LockAcquisition wanted) {
+    public boolean decideWhetherTrylockFails(LockAcquisition wanted) {
         boolean fails = couldAnotherCpuHold(wanted.lock())
                 && BusyLock.failsTrylock(wanted.lock(), () -> describe.apply(wanted));
         hasTrylockFailed |= fails;
@@ -228,14 +228,14 @@ public final class LockRules {
     }
 
     /** Restores the orders from a saved state. */
-    public void load(List<Order> saved) {
+    public void restoreOrders(List<Order> saved) {
         held.clear();
         outerLocks.clear();
         orderGraph.replaceAll(saved);
     }
 
     /** Forgets the orders of locks whose memory is freed. */
-    public void forget(Predicate<Object> isFreed) {
+    public void forgetFreedLocks(Predicate<Object> isFreed) {
         outerLocks.forget(isFreed);
         orderGraph.forget(isFreed);
     }

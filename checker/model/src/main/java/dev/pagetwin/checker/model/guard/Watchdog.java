@@ -35,7 +35,7 @@ public final class Watchdog {
     public static final int MAX_SECONDS = 10;
 
     /** The start of the message for an endless loop. The method and its file follow. */
-    public static final String ENDLESS = "does not return from ";
+    public static final String HANG_MESSAGE_PREFIX = "does not return from ";
 
     private static final long MILLIS_PER_SAMPLE = 500;
 
@@ -102,7 +102,7 @@ public final class Watchdog {
 
     /** The error of a method that does not return. */
     public static Throwable errorForHangIn(StackTraceElement loop) {
-        return new HangDetector.Hang(ENDLESS + loop.getMethodName() + " in " + loop.getFileName());
+        return new HangDetector.Hang(HANG_MESSAGE_PREFIX + loop.getMethodName() + " in " + loop.getFileName());
     }
 
     /**

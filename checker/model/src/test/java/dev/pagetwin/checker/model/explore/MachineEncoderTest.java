@@ -70,7 +70,7 @@ class MachineEncoderTest {
     static long[] encode(Machine machine) {
         AnnotatedBits bits = new AnnotatedBits();
         new MachineEncoder(machine.bounds(), bits).encode(machine);
-        return Arrays.copyOf(bits.array(), bits.words());
+        return Arrays.copyOf(bits.array(), bits.wordCount());
     }
 
     private Object randomValue(Class<?> type) throws ReflectiveOperationException {

@@ -86,12 +86,12 @@ public final class AnnotatedBits extends Bits {
             int newId = newIds[idKinds[i]][ids[i]];
             if (newId != ids[i]) {
                 // Copy the bits up to this id, then write the new id in its place.
-                out.put(this, from, idOffsets[i]);
+                out.putRange(this, from, idOffsets[i]);
                 out.put(newId, idBits);
                 from = idOffsets[i] + idBits;
             }
         }
         int end = section + 1 == sectionCount ? length() : sectionOffsets[section + 1];
-        out.put(this, from, end);
+        out.putRange(this, from, end);
     }
 }

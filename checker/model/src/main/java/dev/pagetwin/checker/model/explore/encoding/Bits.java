@@ -75,7 +75,7 @@ public class Bits {
     }
 
     /** Appends the bits of another string from offset {@code from} up to, but excluding, {@code to}. */
-    final void put(Bits other, int from, int to) {
+    final void putRange(Bits other, int from, int to) {
         for (int i = from; i < to; i += BITS_PER_WORD) {
             int width = Math.min(BITS_PER_WORD, to - i);
             put(other.bitsAt(i, width), width);
@@ -125,20 +125,20 @@ public class Bits {
     }
 
     /** The length in words. Padding bits are 0. */
-    public int words() {
+    public int wordCount() {
         return (length + BITS_PER_WORD - 1) >> WORD_SHIFT;
     }
 
-    /** The backing array. The first {@link #words()} elements are valid. */
+    /** The backing array. The first {@link #wordCount()} elements are valid. */
     public long[] array() {
         return words;
     }
 
     /** Whether this string sorts before the other, if words are compared lexicographically. */
     boolean sortsBefore(Bits other) {
-        int common = Math.min(words(), other.words());
+        int common = Math.min(wordCount(), other.wordCount());
         int firstDifference = Arrays.mismatch(words, 0, common, other.words, 0, common);
-        return firstDifference < 0 ? words() < other.words() : words[firstDifference] < other.words[firstDifference];
+        return firstDifference < 0 ? wordCount() < other.wordCount() : words[firstDifference] < other.words[firstDifference];
     }
 
     /** A hash of the whole string. */
@@ -146,7 +146,7 @@ public class Bits {
         // Start from the length times a large constant. The plain length is small, so XOR with a small first word could
         // give the same result for different strings.
         long hash = length * LENGTH_MULTIPLIER;
-        for (int i = 0; i < words(); i++) {
+        for (int i = 0; i < wordCount(); i++) {
             hash = (hash ^ words[i]) * WORD_MULTIPLIER;
             hash ^= hash >>> 29;
         }

@@ -84,7 +84,7 @@ public final class Canonicalizer {
      */
     public Bits canonicalEncodingKeepingIds(BitSet keptKinds, @Nullable HiddenState hidden) {
         sections.setHiddenState(hidden);
-        frameAndSlotNumbering.findSlotsAndMigrationPartners();
+        frameAndSlotNumbering.findLinks();
         for (int mm = 0; mm < mmHashes.length; mm++) {
             mmHashes[mm] = sections.hashOfMmWithoutIds(mm);
         }
@@ -116,7 +116,7 @@ public final class Canonicalizer {
 
     private void tryEachFrameAndSlotPermutation(BitSet keptKinds) {
         for (int[] frames : framePermutations) {
-            renumbering.setPermutation(IdKinds.PAGE, frames);
+            renumbering.setPermutation(IdKinds.FRAME, frames);
             for (int[] slots : slotPermutations) {
                 renumbering.setPermutation(IdKinds.SLOT, slots);
                 encodeAndKeepIfSmallest(keptKinds);
@@ -128,7 +128,7 @@ public final class Canonicalizer {
         currentEncoding.clear();
         sections.copyRenumbered(renumbering, currentEncoding);
         appendOldIds(keptKinds);
-        boolean isFirstEncoding = smallestEncoding.words() == 0;
+        boolean isFirstEncoding = smallestEncoding.wordCount() == 0;
         if (isFirstEncoding || currentEncoding.sortsBefore(smallestEncoding)) {
             // Swapping the two buffers saves a copy.
             Bits freeBuffer = smallestEncoding;

@@ -58,7 +58,7 @@ final class FieldWriter {
     }
 
     void putPfn(Pfn pfn) {
-        out.putId(IdKinds.PAGE, pfn.index(), idBits);
+        out.putId(IdKinds.FRAME, pfn.index(), idBits);
     }
 
     void putSlot(SlotId slot) {

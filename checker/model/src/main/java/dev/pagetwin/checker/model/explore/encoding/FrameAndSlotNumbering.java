@@ -42,7 +42,7 @@ final class FrameAndSlotNumbering {
      * Finds the <em>links</em> of each frame: its slot in the swap cache, and its partner in a migration. Call this
      * once for each state, before {@link #assignAll}.
      */
-    void findSlotsAndMigrationPartners() {
+    void findLinks() {
         Arrays.fill(slotOfFrame, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
@@ -51,7 +51,7 @@ final class FrameAndSlotNumbering {
             for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
                 if (state.kindAt(i) == IdKinds.SLOT) {
                     slotOfFrame[frame] = state.idAt(i);
-                } else if (state.kindAt(i) == IdKinds.PAGE) {
+                } else if (state.kindAt(i) == IdKinds.FRAME) {
                     migrationPartnerOf[frame] = state.idAt(i);
                     migrationPartnerOf[state.idAt(i)] = frame;
                 }
@@ -61,7 +61,7 @@ final class FrameAndSlotNumbering {
 
     /** Gives every frame and slot its new id. The address spaces must have their new ids already. */
     void assignAll() {
-        renumbering.clear(IdKinds.PAGE);
+        renumbering.clear(IdKinds.FRAME);
         renumbering.clear(IdKinds.SLOT);
         // 1. The frames and slots that PTEs, calls in progress and the shmem file's page cache refer to.
         for (int mm : renumbering.oldIds(IdKinds.MM)) {
@@ -74,12 +74,12 @@ final class FrameAndSlotNumbering {
 
         // 3. The rest, by a hash of their contents. Equal hashes are taken to mean equal contents, whose order does not
         // matter.
-        while (renumbering.unassignedCount(IdKinds.PAGE) > 0) {
-            renumbering.assignNextId(IdKinds.PAGE, unassignedWithSmallestHash(IdKinds.PAGE));
+        while (renumbering.unassignedCount(IdKinds.FRAME) > 0) {
+            renumbering.assignIfUnassigned(IdKinds.FRAME, unassignedWithSmallestHash(IdKinds.FRAME));
             assignLinked();
         }
         while (renumbering.unassignedCount(IdKinds.SLOT) > 0) {
-            renumbering.assignNextId(IdKinds.SLOT, unassignedWithSmallestHash(IdKinds.SLOT));
+            renumbering.assignIfUnassigned(IdKinds.SLOT, unassignedWithSmallestHash(IdKinds.SLOT));
         }
     }
 
@@ -87,7 +87,7 @@ final class FrameAndSlotNumbering {
     private void assignReferencedBy(int section) {
         for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
             if (state.kindAt(i) != IdKinds.MM) {
-                renumbering.assignNextId(state.kindAt(i), state.idAt(i));
+                renumbering.assignIfUnassigned(state.kindAt(i), state.idAt(i));
             }
         }
     }
@@ -100,8 +100,8 @@ final class FrameAndSlotNumbering {
         int framesDone = 0;
         int slotsDone = 0;
         while (true) {
-            if (framesDone < renumbering.assignedCount(IdKinds.PAGE)) {
-                int frame = renumbering.oldIdOf(IdKinds.PAGE, /* newId= */ framesDone);
+            if (framesDone < renumbering.assignedCount(IdKinds.FRAME)) {
+                int frame = renumbering.oldIdOf(IdKinds.FRAME, /* newId= */ framesDone);
                 assignSlotAndPartnerOf(frame);
                 framesDone++;
             } else if (slotsDone < renumbering.assignedCount(IdKinds.SLOT)) {
@@ -116,10 +116,10 @@ final class FrameAndSlotNumbering {
 
     private void assignSlotAndPartnerOf(int frame) {
         if (slotOfFrame[frame] != NONE) {
-            renumbering.assignNextId(IdKinds.SLOT, slotOfFrame[frame]);
+            renumbering.assignIfUnassigned(IdKinds.SLOT, slotOfFrame[frame]);
         }
         if (migrationPartnerOf[frame] != NONE) {
-            renumbering.assignNextId(IdKinds.PAGE, migrationPartnerOf[frame]);
+            renumbering.assignIfUnassigned(IdKinds.FRAME, migrationPartnerOf[frame]);
         }
     }
 
@@ -127,7 +127,7 @@ final class FrameAndSlotNumbering {
     private void assignFramesCachedAt(int slot) {
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
             if (slotOfFrame[frame] == slot) {
-                renumbering.assignNextId(IdKinds.PAGE, frame);
+                renumbering.assignIfUnassigned(IdKinds.FRAME, frame);
             }
         }
     }
@@ -145,7 +145,7 @@ final class FrameAndSlotNumbering {
                 // There is no choice, so save the hashing.
                 return id;
             }
-            long hash = kind == IdKinds.PAGE ? hashOfFrameAndPartner(id) : sections.hashOfSlotWithoutIds(id);
+            long hash = kind == IdKinds.FRAME ? hashOfFrameAndPartner(id) : sections.hashOfSlotWithoutIds(id);
             if (smallest == NONE || hash < smallestHash) {
                 smallest = id;
                 smallestHash = hash;

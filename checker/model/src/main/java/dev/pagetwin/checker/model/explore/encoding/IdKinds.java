@@ -6,7 +6,7 @@ public final class IdKinds {
     public static final int MM = 0;
 
     /** The number of a page frame. */
-    public static final int PAGE = 1;
+    public static final int FRAME = 1;
 
     /** The number of a swap slot. */
     public static final int SLOT = 2;

@@ -17,7 +17,7 @@ final class Renumbering {
     /** The inverse mapping: {@code oldIds[kind][newId]}. */
     private final int[][] oldIds;
 
-    /** For each kind of id, how many new ids {@link #assignNextId} has given out. */
+    /** For each kind of id, how many new ids {@link #assignIfUnassigned} has given out. */
     private final int[] assignedCounts = new int[IdKinds.COUNT];
 
     Renumbering(Bounds bounds) {
@@ -32,14 +32,14 @@ final class Renumbering {
         newIds[kind] = Permutations.inverse(oldIdByNewId);
     }
 
-    /** Forgets the new ids of a kind, so that {@link #assignNextId} can give them out one by one. */
+    /** Forgets the new ids of a kind, so that {@link #assignIfUnassigned} can give them out one by one. */
     void clear(int kind) {
         Arrays.fill(newIds[kind], UNASSIGNED);
         assignedCounts[kind] = 0;
     }
 
     /** Gives an old id the lowest free new id of its kind, unless it has a new id already. */
-    void assignNextId(int kind, int oldId) {
+    void assignIfUnassigned(int kind, int oldId) {
         if (!isAssigned(kind, oldId)) {
             int newId = assignedCounts[kind]++;
             newIds[kind][oldId] = newId;

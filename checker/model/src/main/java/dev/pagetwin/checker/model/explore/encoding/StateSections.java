@@ -92,14 +92,14 @@ final class StateSections {
     /** Appends the whole state to {@code out}, with the sections in their new order and with the new ids in them. */
     void copyRenumbered(Renumbering renumbering, Bits out) {
         copySections(IdKinds.MM, FIRST_MM_SECTION, renumbering, out);
-        copySections(IdKinds.PAGE, firstFrameSection, renumbering, out);
+        copySections(IdKinds.FRAME, firstFrameSection, renumbering, out);
         copySections(IdKinds.SLOT, firstSlotSection, renumbering, out);
         state.copySection(fileSection, renumbering.newIdsByKind(), out);
         HiddenState hidden = hiddenState;
         if (hidden == null) {
             return;
         }
-        for (int frame : renumbering.oldIds(IdKinds.PAGE)) {
+        for (int frame : renumbering.oldIds(IdKinds.FRAME)) {
             putHiddenStateOfFrame(hidden, frame, out);
         }
         for (int slot : renumbering.oldIds(IdKinds.SLOT)) {

@@ -40,7 +40,7 @@ final class ChunkExpander implements Sink {
         this.statistics = new LevelCounts(model.actions().size(), model.counters().size());
     }
 
-    LevelCounts tally() {
+    LevelCounts statistics() {
         return statistics;
     }
 
@@ -48,7 +48,7 @@ final class ChunkExpander implements Sink {
      * Puts the initial states into the batch. The expander reports them as if they were successors. They are not
      * reached by real transitions, so the statistics are cleared afterwards.
      */
-    void initial(SuccessorBatch batch) {
+    void collectInitialStates(SuccessorBatch batch) {
         beginChunk(batch, /* position= */ 0);
         expander.emitInitialStates(this);
         collector.endChunk();

@@ -83,7 +83,7 @@ final class NextSliceBuilder {
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;
             for (SuccessorMessage message : buffered) {
-                message.deliverTo(inboxes[partitionIndex], partition, partitionBits);
+                message.deliverStatesOfPartition(inboxes[partitionIndex], partition, partitionBits);
             }
         }
         buffered.clear();

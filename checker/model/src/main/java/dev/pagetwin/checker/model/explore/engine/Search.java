@@ -83,7 +83,7 @@ public final class Search {
             // The initial states travel to their owners like successors.
             threads.get(0).worker.initialMessages().forEach(this::send);
             acceptLevel(pool);
-            while (coordinator.hasMore()) {
+            while (coordinator.shouldContinue()) {
                 expandLevel(pool);
                 String reason = stopReason;
                 if (reason != null && !foundViolation) {
@@ -103,7 +103,7 @@ public final class Search {
 
     private void expandLevel(WorkerPool pool) {
         for (SliceThread thread : threads) {
-            thread.beginExpansion(coordinator.depth());
+            thread.beginExpansion(coordinator.levelToExpand());
         }
         pool.run(this::expandSlice);
         if (foundViolation) {
@@ -212,7 +212,7 @@ public final class Search {
         }
 
         void beginExpansion(int level) {
-            outbox = worker.expand(slice, level, sent);
+            outbox = worker.expandLazily(slice, level, sent);
         }
 
         long bytesInUse() {

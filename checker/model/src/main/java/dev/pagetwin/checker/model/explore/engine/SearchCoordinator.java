@@ -48,17 +48,17 @@ public final class SearchCoordinator {
     }
 
     /** The level that is expanded next. */
-    public int depth() {
+    public int levelToExpand() {
         return totals.depth();
     }
 
     /** The number of states in the level that is expanded next. */
-    public long frontier() {
+    public long frontierSize() {
         return frontierSize;
     }
 
     /** Whether the search goes on: states remain, no bad state or step was found, and there are not too many states. */
-    public boolean hasMore() {
+    public boolean shouldContinue() {
         return canExpandFurther && totals.distinctStates() <= model.maxStates();
     }
 
@@ -119,13 +119,13 @@ public final class SearchCoordinator {
     }
 
     /**
-     * The search result. Call once {@link #hasMore} is false.
+     * The search result. Call once {@link #shouldContinue} is false.
      *
      * @param parents tells from which state each state was reached, which is needed for a trace
      */
     public SearchResult outcome(ParentLookup parents) {
         if (violations.hasBadStateOrStep()) {
-            return violated(new TraceRebuilder(model, parents).violation(violations, expandedLevel));
+            return violated(new TraceRebuilder(model, parents).traceBadStateOrStep(violations, expandedLevel));
         }
         // If states remain, the search has stopped at its limit on the number of states.
         if (canExpandFurther) {
@@ -141,7 +141,7 @@ public final class SearchCoordinator {
         if (stall == null) {
             return otherwise;
         }
-        return violated(new TraceRebuilder(model, parents).stall(stall.level(), stall.position()));
+        return violated(new TraceRebuilder(model, parents).traceStall(stall.level(), stall.position()));
     }
 
     private SearchResult exhausted() {

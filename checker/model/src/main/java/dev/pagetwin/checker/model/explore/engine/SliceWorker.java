@@ -16,7 +16,7 @@ import java.util.NoSuchElementException;
  * level has two phases:
  *
  * <ol>
- *   <li>{@link #expand} computes the successors of the frontier. It packs them into messages for the slices that own
+ *   <li>{@link #expandLazily} computes the successors of the frontier. It packs them into messages for the slices that own
  *       them.
  *   <li>{@link #accept} reads the messages that a slice has received, and builds the slice for the next level. The
  *       received states that were not visited before become its frontier.
@@ -74,7 +74,7 @@ public final class SliceWorker {
 
     /** The messages that carry the model's initial states to their slices. */
     public List<ShuffleMessage> initialMessages() {
-        chunkExpander.initial(successors);
+        chunkExpander.collectInitialStates(successors);
         List<ShuffleMessage> messages = new ArrayList<>();
         packSuccessorsInto(messages);
         return messages;
@@ -95,9 +95,9 @@ public final class SliceWorker {
      * @param sent the states that the slice has sent at earlier levels. Nothing else may use this cache until the
      *     returned iterator is exhausted
      */
-    public Iterator<ShuffleMessage> expand(Slice slice, int level, SentKeys sent) {
+    public Iterator<ShuffleMessage> expandLazily(Slice slice, int level, SentKeys sent) {
         violations.clear();
-        chunkExpander.tally().clear();
+        chunkExpander.statistics().clear();
         sent.beginLevel(slice.number, level);
         return new Outbox(slice, sent);
     }
@@ -168,7 +168,7 @@ public final class SliceWorker {
 
         private void queueReport() {
             long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.REPORT_SEQUENCE_NUMBER);
-            ready.add(new ShuffleMessage(ownAddress, SliceReport.encode(chunkExpander.tally(), violations)));
+            ready.add(new ShuffleMessage(ownAddress, SliceReport.encode(chunkExpander.statistics(), violations)));
             reportQueued = true;
         }
 

@@ -75,11 +75,11 @@ final class SuccessorBatch {
     }
 
     /** All payloads, one after the other. */
-    long[] payload() {
+    long[] payloads() {
         return payloads;
     }
 
-    /** The offset of each successor in {@link #payload()}. */
+    /** The offset of each successor in {@link #payloads()}. */
     int[] payloadOffsets() {
         return payloadOffsets;
     }

@@ -65,7 +65,7 @@ final class SuccessorMessage {
         int messageLength = payloadsOffset;
         if (payloadWords != 0) {
             for (int i = from; i < end; i++) {
-                messageLength += payloadLength(batch.payload(), batch.payloadOffsets()[i], payloadWords);
+                messageLength += payloadLength(batch.payloads(), batch.payloadOffsets()[i], payloadWords);
             }
         }
 
@@ -76,8 +76,8 @@ final class SuccessorMessage {
         if (payloadWords != 0) {
             int offset = payloadsOffset;
             for (int i = from; i < end; i++) {
-                int length = payloadLength(batch.payload(), batch.payloadOffsets()[i], payloadWords);
-                System.arraycopy(batch.payload(), batch.payloadOffsets()[i], words, offset, length);
+                int length = payloadLength(batch.payloads(), batch.payloadOffsets()[i], payloadWords);
+                System.arraycopy(batch.payloads(), batch.payloadOffsets()[i], words, offset, length);
                 offset += length;
             }
         }
@@ -94,7 +94,7 @@ final class SuccessorMessage {
      *
      * @param partitionBits log2 of the number of partitions
      */
-    void deliverTo(PartitionInbox inbox, int partition, int partitionBits) {
+    void deliverStatesOfPartition(PartitionInbox inbox, int partition, int partitionBits) {
         while (nextIndex < count) {
             int keyOffset = KEYS_OFFSET + nextIndex * keyWords;
             long hash = KeyHash.ofKeyAt(words, keyOffset, keyWords);

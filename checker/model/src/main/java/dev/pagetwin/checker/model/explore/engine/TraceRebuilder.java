@@ -32,7 +32,7 @@ final class TraceRebuilder {
     }
 
     /** Builds the violation, with its trace, for the first state or step of this level that breaks a property. */
-    SearchResult.Violation violation(FirstViolations found, int level) {
+    SearchResult.Violation traceBadStateOrStep(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
             loadPickedState();
@@ -46,7 +46,7 @@ final class TraceRebuilder {
     }
 
     /** Builds the violation, with its trace, for a state that cannot make progress, as in a deadlock. */
-    SearchResult.Violation stall(int level, long position) {
+    SearchResult.Violation traceStall(int level, long position) {
         ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
         loadPickedState();
         // The expander reports a stall only while it expands the state. No successor is picked this time.

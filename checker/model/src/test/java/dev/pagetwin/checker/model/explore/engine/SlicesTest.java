@@ -43,7 +43,7 @@ class SlicesTest {
 
     private static List<ShuffleMessage> plainly(SliceWorker work, Slice slice, int level, List<SentKeys> known) {
         List<ShuffleMessage> messages = new ArrayList<>();
-        work.expand(slice, level, known.get(slice.number)).forEachRemaining(messages::add);
+        work.expandLazily(slice, level, known.get(slice.number)).forEachRemaining(messages::add);
         return messages;
     }
 
@@ -76,7 +76,7 @@ class SlicesTest {
             List<ShuffleMessage> sent = new ArrayList<>();
             allSlices.forEach(slice -> sent.addAll(way.sent(work, slice, levels.size(), known)));
             messages = sent;
-        } while (course.hasMore());
+        } while (course.shouldContinue());
         return course.outcome((level, position) -> Slice.findParentLink(
                 levels.get(level)
                         .get(Slice.ownerOfPosition(position, slices, PARTITIONS))
@@ -164,11 +164,11 @@ class SlicesTest {
         SliceWorker work = new SliceWorker(new Tangle(3000, 4, 1), PARTITIONS, 2);
         SentKeys sent = work.newSentKeys(1);
         assertThat(sent.isUsableAtLevel(0)).isTrue();
-        work.expand(work.emptySlice(1), 3, sent);
+        work.expandLazily(work.emptySlice(1), 3, sent);
         assertThat(sent.isUsableAtLevel(3)).isFalse();
         assertThat(sent.isUsableAtLevel(4)).isTrue();
-        assertThatThrownBy(() -> work.expand(work.emptySlice(1), 3, sent)).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> work.expand(work.emptySlice(0), 4, sent)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> work.expandLazily(work.emptySlice(1), 3, sent)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> work.expandLazily(work.emptySlice(0), 4, sent)).isInstanceOf(IllegalStateException.class);
     }
 
     @ParameterizedTest
