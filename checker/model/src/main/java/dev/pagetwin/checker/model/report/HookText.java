@@ -13,15 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lists what a user's design does in one step, for the text report and the HTML page. A <em>hook</em> is a method of
- * the design that the kernel calls. Below each hook come the <em>services</em> (methods of the kernel) that it has
- * called, and the fields of the design that it has changed:
+ * Lists what a user's design (the implementation under test) does in one step, for the text report and the HTML page.
+ * A <em>hook</em> is a method of the design that the kernel calls. Below each hook come the <em>services</em> (methods
+ * of the kernel) that it has called, and the fields of the design that it has changed:
  *
  * <pre>
  * swapRestore(slot=s0, pfn=p1)           MyTags.java:31
@@ -29,16 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   saved[0]: bytes 07 -&gt; none
  * </pre>
  *
- * <p>A step can make thousands of calls, so many are left out: repeated reads, most rounds of a loop, and hooks that do
- * not involve the user's own code or fields.
- *
- * <p>A design extends a class of the checker, and inherits the hooks that it does not override. A call is
- * {@code byUser()} if it is in the user's own code. The <em>place</em> of a call is its file and line.
+ * <p>A step can make thousands of calls, so many are left out: {@link HookFilter} drops the hooks that tell the reader
+ * nothing, and {@link LoopAbridger} drops most rounds of a loop.
  */
 public final class HookText {
-    /** The most rounds of one loop that are shown; see {@link #roundsToShow}. */
-    private static final int MAX_ROUNDS_SHOWN = 4;
-
     /** The most changed fields that are listed below one hook. */
     private static final int CHANGES_SHOWN = 8;
 
@@ -47,10 +40,9 @@ public final class HookText {
 
     private static final String INDENT = "  ";
 
-    /** The pages, slots and other objects that the failure is about. Calls on these objects are preferred. */
+    /** Knows the pages, slots and other objects that the failure is about. Calls on these objects are preferred. */
     private final ReportFocus focus;
 
-    /** Whether the step is the one that has failed. */
     private final boolean isFailingStep;
 
     private final List<Row> rows = new ArrayList<>();
@@ -64,8 +56,22 @@ public final class HookText {
      * @param isGap whether the row stands for omitted rows, as "... 3 similar calls" does
      */
     public record Row(boolean nested, String text, String place, boolean byUser, boolean isGap) {
-        private Row(boolean nested, String text) {
-            this(nested, text, /* place= */ "", /* byUser= */ false, /* isGap= */ false);
+        private static Row ofHook(TracedCall hook) {
+            return new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser(), /* isGap= */ false);
+        }
+
+        /** A service call as the design writes it, {@code env.name(...)}, or a racing access of another CPU. */
+        private static Row ofService(TracedCall service) {
+            String text = (service.isOfOtherCpu() ? "" : "env.") + service.text();
+            return new Row(/* nested= */ true, text, service.place(), service.byUser(), /* isGap= */ false);
+        }
+
+        private static Row ofText(boolean nested, String text) {
+            return new Row(nested, text, /* place= */ "", /* byUser= */ false, /* isGap= */ false);
+        }
+
+        private static Row ofGap(boolean nested, String text) {
+            return new Row(nested, text, /* place= */ "", /* byUser= */ false, /* isGap= */ true);
         }
     }
 
@@ -74,88 +80,96 @@ public final class HookText {
         this.isFailingStep = failing;
     }
 
-    /** The {@link #rows} as text, with each place at the right margin. */
-    static List<String> lines(String indent, TracedStep step, ReportFocus focus, Divergence failure, boolean failing) {
-        List<String> lines = new ArrayList<>();
-        for (Row row : rows(step, focus, failure, failing)) {
-            String margin = row.nested() ? indent + INDENT : indent;
-            // Continuation lines are indented further than the first.
-            List<String> wrapped = Wrap.words(margin + INDENT + INDENT, row.text());
-            lines.add(margin + wrapped.get(0).strip());
-            lines.addAll(wrapped.subList(1, wrapped.size()));
-            if (!row.place().isEmpty()) {
-                addPlace(lines, row.place());
-            }
-        }
-        return lines;
-    }
-
     /**
      * The rows that a report shows for a step.
      *
      * @param failure the failure of the run; null if the run passes
-     * @param failing whether this is the failing step. For that step, the service calls of inherited hooks are shown
-     *     too
+     * @param failing whether this is the failing step, which is shown in more detail
      */
     public static List<Row> rows(TracedStep step, ReportFocus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
-        List<TracedCall> hooks = new ArrayList<>();
-        for (TracedCall hook : withoutRereads(step.hooks(), HookText::onlyReadsPtes)) {
-            if (text.isWorthShowing(hook, failure)) {
-                hooks.add(hook);
-            }
-        }
-        // If a hook only reads PTEs, its own row says enough, so its service calls are left out.
-        Consumer<TracedCall> addHook = hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook));
-        text.addAbridged(/* nested= */ false, hooks, addHook);
+        text.addHooks(new HookFilter(failure, failing).worthShowing(step.hooks()));
         text.addQueries(step.queries());
         return text.rows;
     }
 
-    private boolean isWorthShowing(TracedCall hook, @Nullable Divergence failure) {
-        // A hook that only reads PTEs matters only if it may have read a wrong PTE. The checker compares every PTE
-        // after each step, so that can only happen in the failing step, and only if the states differ after it.
-        boolean leavesWrongState =
-                isFailingStep && failure != null && !failure.differences().isEmpty();
-        if (onlyReadsPtes(hook) && !leavesWrongState) {
-            return false;
+    private void addHooks(List<TracedCall> hooks) {
+        for (ShownCall shown : LoopAbridger.abridge(hooks, focus)) {
+            TracedCall hook = shown.call();
+            addGap(/* nested= */ false, shown.omittedBefore(), "similar call");
+            // If a hook only reads PTEs, its own row says enough.
+            addHook(hook, /* withServices= */ !onlyReadsPtes(hook));
         }
-        // A hook is missing if it is optional and the design does not implement it.
-        if (hook.isMissing() && !showsMissingHook(hook, failure)) {
-            return false;
-        }
-        return isFailingStep || !isRoutine(hook);
     }
 
-    /** Whether to show the call of an optional hook that the design does not implement. */
-    private boolean showsMissingHook(TracedCall hook, @Nullable Divergence failure) {
-        // If the hook has a result, a default answers in its place, so the design has missed nothing.
-        if (!hook.returnsNothing()) {
-            return false;
+    /**
+     * Adds <em>queries</em>: the hook calls by which the checker inspects the design after the step. A query is shown
+     * only if it has thrown, or if it concerns the failure.
+     */
+    private void addQueries(List<TracedCall> queries) {
+        Stream<TracedCall> throwing = queries.stream().filter(TracedCall::threw);
+        Stream<TracedCall> relevant = queries.stream().filter(query -> concernsFailure(query, focus));
+        List<TracedCall> shown = Stream.concat(throwing, relevant)
+                .distinct()
+                .limit(QUERIES_SHOWN)
+                .toList();
+        if (!shown.isEmpty()) {
+            rows.add(Row.ofText(/* nested= */ false, "then the checker asks:"));
+            shown.forEach(query -> addHook(query, /* withServices= */ true));
         }
-        // In a failing run, show the call only in the failing step. A leak is an exception: the hook that should have
-        // freed the memory may be called long before the leak is found.
-        return isFailingStep || failure == null || DesignEvidence.isLeak(failure);
     }
 
-    /** Whether the hook is inherited, has run none of the design's code, and has changed none of its fields. */
-    private static boolean isRoutine(TracedCall hook) {
-        return hook.isInherited()
-                && hook.changes().isEmpty()
-                && hook.services().stream().noneMatch(TracedCall::byUser);
+    /** Adds the row of a hook, and below it the rows of its service calls and its changed fields. */
+    private void addHook(TracedCall hook, boolean withServices) {
+        rows.add(Row.ofHook(hook));
+        boolean runsUsersCode = hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser);
+        if (withServices && (isFailingStep || runsUsersCode)) {
+            addServices(withoutRereads(hook.services(), HookText::readsPte));
+        }
+        // The recording keeps only a limited number of service calls, and counts the rest.
+        addGap(/* nested= */ true, hook.unrecorded(), "more service call");
+        addChangedFields(hook);
+    }
+
+    private void addServices(List<TracedCall> services) {
+        for (ShownCall shown : LoopAbridger.abridge(services, focus)) {
+            addGap(/* nested= */ true, shown.omittedBefore(), "similar call");
+            rows.add(Row.ofService(shown.call()));
+        }
+    }
+
+    private void addChangedFields(TracedCall hook) {
+        // The changes that concern the failure come first, because false sorts before true.
+        hook.changes().stream()
+                .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
+                .limit(CHANGES_SHOWN)
+                .forEach(change -> rows.add(Row.ofText(/* nested= */ true, change.text())));
+        addGap(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
+    }
+
+    /** Adds a row such as "... 3 similar calls", if anything is omitted. */
+    private void addGap(boolean nested, int omitted, String noun) {
+        if (omitted > 0) {
+            rows.add(Row.ofGap(nested, "... " + Phrases.count(omitted, noun)));
+        }
+    }
+
+    /** Whether the call names a page, a slot or another object that the failure is about. */
+    private static boolean concernsFailure(TracedCall call, ReportFocus focus) {
+        return focus.isAbout(call.operands().symbols());
     }
 
     /** Drops each read whose arguments and result have been seen before. */
     private static List<TracedCall> withoutRereads(List<TracedCall> calls, Predicate<TracedCall> isRead) {
-        Set<String> seen = new HashSet<>();
-        // add() returns false for a read that was seen before.
-        return calls.stream()
-                .filter(call -> !isRead.test(call) || seen.add(call.text()))
-                .toList();
-    }
-
-    private static boolean readsPte(TracedCall service) {
-        return service.name().equals("read");
+        Set<String> seenReads = new HashSet<>();
+        List<TracedCall> kept = new ArrayList<>();
+        for (TracedCall call : calls) {
+            boolean isReread = isRead.test(call) && !seenReads.add(call.text());
+            if (!isReread) {
+                kept.add(call);
+            }
+        }
+        return kept;
     }
 
     /** Whether this is a call of {@code get} (the hook that returns a PTE) that has done nothing but read PTEs. */
@@ -166,126 +180,144 @@ public final class HookText {
                 && hook.services().stream().allMatch(HookText::readsPte);
     }
 
-    /**
-     * Adds <em>queries</em>: the hook calls by which the checker inspects the design after the step. A query is shown
-     * only if it has thrown, or if it concerns the failure.
-     */
-    private void addQueries(List<TracedCall> queries) {
-        Stream<TracedCall> throwing = queries.stream().filter(TracedCall::threw);
-        Stream<TracedCall> relevant = queries.stream().filter(this::concernsFailure);
-        List<TracedCall> shown = Stream.concat(throwing, relevant)
-                .distinct()
-                .limit(QUERIES_SHOWN)
-                .toList();
-        if (!shown.isEmpty()) {
-            rows.add(new Row(/* nested= */ false, "then the checker asks:"));
-            shown.forEach(query -> addHook(query, /* withServices= */ true));
+    private static boolean readsPte(TracedCall service) {
+        return service.name().equals("read");
+    }
+
+    /** The rows as text, with the file and line of each call at the right margin. */
+    static List<String> lines(String indent, TracedStep step, ReportFocus focus, Divergence failure, boolean failing) {
+        List<String> lines = new ArrayList<>();
+        for (Row row : rows(step, focus, failure, failing)) {
+            String margin = row.nested() ? indent + INDENT : indent;
+            String continuationMargin = margin + INDENT + INDENT;
+            List<String> wrapped = Wrap.words(continuationMargin, row.text());
+            lines.add(margin + wrapped.get(0).strip());
+            lines.addAll(wrapped.subList(1, wrapped.size()));
+            if (!row.place().isEmpty()) {
+                appendAtRightMargin(lines, row.place());
+            }
         }
+        return lines;
     }
 
-    /** Whether the call's operands name a page, a slot or another object that the failure is about. */
-    private boolean concernsFailure(TracedCall call) {
-        return focus.isAbout(call.operands().symbols());
-    }
-
-    /** Adds the row of a hook, and below it the rows of its service calls and its changed fields. */
-    private void addHook(TracedCall hook, boolean withServices) {
-        rows.add(new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser(), /* isGap= */ false));
-        boolean runsUsersCode = hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser);
-        if (withServices && (isFailingStep || runsUsersCode)) {
-            addAbridged(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::addService);
-        }
-        // The recording keeps only a limited number of service calls, and counts the rest.
-        addCountOfOmitted(/* nested= */ true, hook.unrecorded(), "more service call");
-        // The changes that concern the failure come first, because false sorts before true.
-        hook.changes().stream()
-                .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
-                .limit(CHANGES_SHOWN)
-                .forEach(change -> rows.add(new Row(/* nested= */ true, change.text())));
-        addCountOfOmitted(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
-    }
-
-    /**
-     * Adds a service call as the design writes it, {@code env.name(...)}. The list of services also holds the racing
-     * accesses of another CPU, and these get no prefix.
-     */
-    private void addService(TracedCall service) {
-        rows.add(new Row(
-                /* nested= */ true,
-                (service.isOfOtherCpu() ? "" : "env.") + service.text(),
-                service.place(),
-                service.byUser(),
-                /* isGap= */ false));
-    }
-
-    /**
-     * Adds the calls in their order, but not every round of a loop. Calls count as rounds of one loop if they have the
-     * same {@link #callSites}. A row such as "... 3 similar calls" stands for the rounds that are left out.
-     */
-    private void addAbridged(boolean nested, List<TracedCall> calls, Consumer<TracedCall> addCall) {
-        // A loop is identified by its call sites, and a round by its index in calls.
-        Map<List<String>, List<Integer>> roundsByLoop = new HashMap<>();
-        for (int i = 0; i < calls.size(); i++) {
-            roundsByLoop
-                    .computeIfAbsent(callSites(calls.get(i)), key -> new ArrayList<>())
-                    .add(i);
-        }
-        Set<Integer> shown = new TreeSet<>();
-        for (List<Integer> rounds : roundsByLoop.values()) {
-            shown.addAll(roundsToShow(rounds, calls));
-        }
-        int firstUnlisted = 0;
-        for (int i : shown) {
-            addCountOfOmitted(nested, i - firstUnlisted, "similar call");
-            addCall.accept(calls.get(i));
-            firstUnlisted = i + 1;
-        }
-    }
-
-    /**
-     * Picks the rounds of a loop to show, as indexes in {@code calls}. A short loop is shown whole. Of a long loop, the
-     * first and last rounds are shown, and a few others that concern the failure. The result may contain duplicates.
-     */
-    private List<Integer> roundsToShow(List<Integer> rounds, List<TracedCall> calls) {
-        List<Integer> shown = new ArrayList<>(List.of(rounds.get(0), rounds.get(rounds.size() - 1)));
-        boolean isShortLoop = rounds.size() <= MAX_ROUNDS_SHOWN;
-        int roomBetween = MAX_ROUNDS_SHOWN - shown.size();
-        rounds.stream()
-                .skip(1)
-                .filter(i -> isShortLoop || concernsFailure(calls.get(i)))
-                .limit(roomBetween)
-                .forEach(shown::add);
-        return shown;
-    }
-
-    /** The name and source line of a call and of each service that it has called. */
-    private static List<String> callSites(TracedCall call) {
-        return Stream.concat(Stream.of(call), call.services().stream())
-                .map(part -> part.name() + part.place())
-                .distinct()
-                .toList();
-    }
-
-    /** Appends a source location at the right margin of the last line, or of a new line if there is no room. */
-    private static void addPlace(List<String> lines, String place) {
-        int widthNeeded = lines.get(lines.size() - 1).length() + INDENT.length() + place.length();
+    /** Appends the text to the last line, or to a new line if there is no room. */
+    private static void appendAtRightMargin(List<String> lines, String text) {
+        int widthNeeded = lines.get(lines.size() - 1).length() + INDENT.length() + text.length();
         if (widthNeeded > Wrap.WIDTH) {
             lines.add("");
         }
         String last = lines.remove(lines.size() - 1);
-        int padding = Math.max(0, Wrap.WIDTH - last.length() - place.length());
-        lines.add(last + " ".repeat(padding) + place);
+        int padding = Math.max(0, Wrap.WIDTH - last.length() - text.length());
+        lines.add(last + " ".repeat(padding) + text);
     }
 
-    /** Adds a row such as "... 3 similar calls", unless the count is 0 or less. */
-    private void addCountOfOmitted(boolean nested, int count, String noun) {
-        if (count > 0) {
-            rows.add(new Row(
-                    nested,
-                    "... " + Phrases.count(count, noun),
-                    /* place= */ "",
-                    /* byUser= */ false,
-                    /* isGap= */ true));
+    /**
+     * Decides which hook calls of a step are worth showing.
+     *
+     * @param failure the failure of the run; null if the run passes
+     */
+    private record HookFilter(@Nullable Divergence failure, boolean isFailingStep) {
+        List<TracedCall> worthShowing(List<TracedCall> hooks) {
+            return withoutRereads(hooks, HookText::onlyReadsPtes).stream()
+                    .filter(this::isWorthShowing)
+                    .toList();
+        }
+
+        private boolean isWorthShowing(TracedCall hook) {
+            if (onlyReadsPtes(hook) && !mayHaveWrongPte()) {
+                return false;
+            }
+            if (hook.isMissing() && !absenceMayMatter(hook)) {
+                return false;
+            }
+            return isFailingStep || involvesUsersDesign(hook);
+        }
+
+        /** The checker compares every PTE after each step. So a PTE can be wrong only if this step's states differ. */
+        private boolean mayHaveWrongPte() {
+            return isFailingStep && failure != null && !failure.differences().isEmpty();
+        }
+
+        /** Whether it may matter that the design does not implement this optional hook. */
+        private boolean absenceMayMatter(TracedCall missingHook) {
+            // If the hook has a result, a default answers in its place, so the design has missed nothing.
+            if (!missingHook.returnsNothing()) {
+                return false;
+            }
+            // In a failing run, only the failing step matters. A leak is an exception: the hook that should have
+            // freed the memory may be called long before the leak is found.
+            return isFailingStep || failure == null || DesignEvidence.isLeak(failure);
+        }
+
+        /**
+         * A design inherits from pagetwin the hooks that it does not override. Such a hook involves the design only if
+         * it changes the design's fields or runs the user's code.
+         */
+        private static boolean involvesUsersDesign(TracedCall hook) {
+            return !hook.isInherited()
+                    || !hook.changes().isEmpty()
+                    || hook.services().stream().anyMatch(TracedCall::byUser);
+        }
+    }
+
+    /** A call that is shown, and the number of calls that are left out just before it. */
+    private record ShownCall(TracedCall call, int omittedBefore) {}
+
+    /**
+     * Shortens the loops in a list of calls. Calls count as rounds of one loop if they come from the same source lines.
+     * Of 16 rounds, the first and the last are shown, and up to two more that concern the failure.
+     */
+    private static final class LoopAbridger {
+        private static final int MAX_ROUNDS_SHOWN = 4;
+
+        private LoopAbridger() {}
+
+        /** The calls to show, in their order. */
+        static List<ShownCall> abridge(List<TracedCall> calls, ReportFocus focus) {
+            Set<Integer> shownIndexes = new TreeSet<>();
+            for (List<Integer> rounds : findLoops(calls)) {
+                shownIndexes.addAll(roundsToShow(rounds, calls, focus));
+            }
+            List<ShownCall> shown = new ArrayList<>();
+            int previous = -1;
+            for (int index : shownIndexes) {
+                shown.add(new ShownCall(calls.get(index), /* omittedBefore= */ index - previous - 1));
+                previous = index;
+            }
+            return shown;
+        }
+
+        /** For each loop, the indexes of its rounds in {@code calls}. A single call is a loop with one round. */
+        private static List<List<Integer>> findLoops(List<TracedCall> calls) {
+            Map<List<String>, List<Integer>> roundsByCallSites = new HashMap<>();
+            for (int i = 0; i < calls.size(); i++) {
+                roundsByCallSites
+                        .computeIfAbsent(callSites(calls.get(i)), key -> new ArrayList<>())
+                        .add(i);
+            }
+            return new ArrayList<>(roundsByCallSites.values());
+        }
+
+        /** The name and source line of a call and of each service that it has called. */
+        private static List<String> callSites(TracedCall call) {
+            return Stream.concat(Stream.of(call), call.services().stream())
+                    .map(part -> part.name() + part.place())
+                    .distinct()
+                    .toList();
+        }
+
+        private static List<Integer> roundsToShow(List<Integer> rounds, List<TracedCall> calls, ReportFocus focus) {
+            if (rounds.size() <= MAX_ROUNDS_SHOWN) {
+                return rounds;
+            }
+            int last = rounds.size() - 1;
+            List<Integer> shown = new ArrayList<>(List.of(rounds.get(0), rounds.get(last)));
+            for (int round : rounds.subList(1, last)) {
+                if (shown.size() < MAX_ROUNDS_SHOWN && concernsFailure(calls.get(round), focus)) {
+                    shown.add(round);
+                }
+            }
+            return shown;
         }
     }
 }

@@ -102,9 +102,8 @@ public record HuntReport(long seed, List<Row> rows, List<String> bugsNotSearched
     }
 
     private static int lengthBeforeShrinking(Counterexample cex) {
-        // from() is null if the counterexample records no earlier length.
-        Integer from = cex.minimal().from();
-        return from == null ? cex.steps().size() : from;
+        Integer earlierLength = cex.minimal().from();
+        return earlierLength == null ? cex.steps().size() : earlierLength;
     }
 
     /** The report as JSON. */

@@ -123,10 +123,15 @@ public final class Itf {
         if (!(value instanceof Record record) || value instanceof Id) {
             return ValueText.text(value);
         }
+        return recordToItf(record);
+    }
+
+    private static Object recordToItf(Record record) {
         Map<String, Object> fields = new LinkedHashMap<>();
         Records.components(record)
                 .forEach(
                         component -> fields.put(fieldName(component.getName()), toItf(Records.get(record, component))));
+        // The cases of the specification's sealed types are nested in them, as Pte.Present is in Pte.
         Class<?> outer = record.getClass().getEnclosingClass();
         boolean isCaseOfSealedType = outer != null && outer.isSealed();
         return isCaseOfSealedType ? new Variant(record.getClass().getSimpleName(), fields) : fields;

@@ -4,6 +4,9 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.ObjectTimeline.Attribute;
 import dev.pagetwin.checker.model.report.ObjectTimeline.Change;
+import dev.pagetwin.checker.model.report.RecordedRun.Side;
+import dev.pagetwin.checker.model.report.RecordedRun.StepSnapshot;
+import dev.pagetwin.checker.model.report.TimelineKind.Key;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds the timelines of a failure's report. An {@link ObjectTimeline} lists the steps that have changed one object,
@@ -30,47 +32,57 @@ public final class ObjectTimelines {
     /** The text report shows at most this many timelines. */
     private static final int MAX_TIMELINES_IN_TEXT = 24;
 
-    /** The recorded states, one after each step. */
-    private final List<RecordedRun.StepSnapshot> snapshots;
+    private ObjectTimelines() {}
 
-    private final List<ObjectTimeline> timelines = new ArrayList<>();
-
-    /**
-     * The attributes of one object in one state, in the specification and in the implementation. If only the
-     * implementation has the object, its attributes go in {@code spec}, because there is no difference to show.
-     *
-     * @param impl null if there is nothing to compare, because the implementation's state is the same as the
-     *     specification's or cannot be read, or because only the implementation has the object
-     */
-    private record BothSides(List<String> spec, @Nullable List<String> impl) {
-        List<Attribute> attributes() {
-            List<Attribute> attributes = new ArrayList<>();
-            for (int i = 0; i < spec.size(); i++) {
-                String specified = spec.get(i);
-                String implIfDifferent = impl == null || impl.get(i).equals(specified) ? null : impl.get(i);
-                attributes.add(new Attribute(specified, implIfDifferent));
-            }
-            return attributes;
-        }
-
-        boolean differ() {
-            return impl != null && !impl.equals(spec);
-        }
-    }
-
-    private ObjectTimelines(RecordedRun recording) {
-        this.snapshots = recording.snapshots();
-    }
-
-    /** The timelines of all objects that changed. A reference count is included only if the two sides ever differ. */
+    /** The timelines of all objects that changed. */
     public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
-        ObjectTimelines builder = new ObjectTimelines(recording);
-        builder.addTimelines(ObjectTimelines::commonObjects, /* onlyIfSidesDiffer= */ false);
-        builder.addTimelines(ObjectTimelines::savedTags, /* onlyIfSidesDiffer= */ false);
-        builder.addTimelines(ObjectTimelines::contpteBlocks, /* onlyIfSidesDiffer= */ false);
-        builder.timelines.addAll(ContpteTimelines.flushTimeline(recording));
-        builder.addTimelines(ObjectTimelines::counters, /* onlyIfSidesDiffer= */ true);
-        return List.copyOf(builder.timelines);
+        List<ObjectTimeline> timelines = new ArrayList<>();
+        timelines.addAll(findChanges(recording, ObjectTimelines::commonObjects).timelines());
+        timelines.addAll(findChanges(recording, ObjectTimelines::savedTags).timelines());
+        timelines.addAll(findChanges(recording, ObjectTimelines::contpteBlocks).timelines());
+        timelines.addAll(ContpteTimelines.flushTimeline(recording));
+        // A count, such as a refcount, follows from the rest of the state. It is of interest only if it goes wrong.
+        timelines.addAll(findChanges(recording, ObjectTimelines::counters).timelinesWhereSidesDiffer());
+        return List.copyOf(timelines);
+    }
+
+    /** Describes some kinds of object after each step, and compares each description with the previous one. */
+    private static ChangeLog findChanges(RecordedRun recording, Function<StepSnapshot, Descriptions> describer) {
+        List<StepSnapshot> snapshots = recording.snapshots();
+        ChangeLog log = new ChangeLog(describer.apply(snapshots.get(0)));
+        for (StepSnapshot snapshot : snapshots.subList(1, snapshots.size())) {
+            log.addStep(snapshot.step(), describer.apply(snapshot));
+        }
+        return log;
+    }
+
+    /** The objects that specification and implementation both have, such as PTEs, pages and swap slots. */
+    private static Descriptions commonObjects(StepSnapshot snapshot) {
+        return Descriptions.ofBothSides(snapshot, ObjectDescriptions::describeObjects);
+    }
+
+    private static Descriptions counters(StepSnapshot snapshot) {
+        return Descriptions.ofBothSides(snapshot, ObjectDescriptions::describeCounters);
+    }
+
+    /** The tags that the implementation has saved for each swap slot. The specification has no such buffers. */
+    private static Descriptions savedTags(StepSnapshot snapshot) {
+        Descriptions buffers = new Descriptions();
+        List<String> savedTags = snapshot.implOnly().savedTags();
+        for (int slot = 0; slot < savedTags.size(); slot++) {
+            SlotId id = snapshot.spec().machine().bounds().slotIds().get(slot);
+            String tags = savedTags.get(slot);
+            buffers.addUncompared(
+                    TimelineKind.SAVED_TAGS.key(id + " tag buffer", id),
+                    tags.isEmpty() ? "none" : "present, tags " + tags);
+        }
+        return buffers;
+    }
+
+    private static Descriptions contpteBlocks(StepSnapshot snapshot) {
+        Descriptions blocks = new Descriptions();
+        ContpteTimelines.describeBlocks(snapshot).forEach(blocks::addUncompared);
+        return blocks;
     }
 
     /**
@@ -95,6 +107,42 @@ public final class ObjectTimelines {
         return timelines.stream().filter(kept::contains).toList();
     }
 
+    /** The timelines for the text report, as lines of at most {@value Wrap#WIDTH} characters. */
+    static List<String> lines(RecordedRun recording) {
+        List<ObjectTimeline> changed = ofChangedObjects(recording);
+        // Of a long run, the report shows only the steps that have to do with the failure.
+        List<Integer> shownSteps = recording.focus().steps();
+        List<ObjectTimeline> inShownSteps = new ArrayList<>();
+        for (ObjectTimeline timeline : changed) {
+            timeline.restrictedToSteps(shownSteps).ifPresent(inShownSteps::add);
+        }
+        List<ObjectTimeline> shown = mostRelevant(inShownSteps, recording.focus(), MAX_TIMELINES_IN_TEXT);
+        List<String> lines = format(shown);
+        String leftOut = describeOmissions(recording, changed.size() - shown.size());
+        if (!leftOut.isEmpty()) {
+            lines.addAll(Wrap.words("  ", leftOut));
+        }
+        return lines;
+    }
+
+    /** Puts the names of the objects in one column, and their changes beside them. */
+    private static List<String> format(List<ObjectTimeline> timelines) {
+        int nameWidth = timelines.stream()
+                .mapToInt(timeline -> timeline.name().length())
+                .max()
+                .orElse(0);
+        List<String> lines = new ArrayList<>();
+        for (ObjectTimeline timeline : timelines) {
+            String name = timeline.name();
+            String paddedName = name + " ".repeat(nameWidth - name.length());
+            List<String> changes = timeline.changes().stream()
+                    .map(change -> change.step() + ": " + change.text())
+                    .toList();
+            lines.addAll(Wrap.pieces("  " + paddedName + "  ", changes, /* gap= */ "   "));
+        }
+        return lines;
+    }
+
     /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
     private static String describeOmissions(RecordedRun recording, int hiddenTimelines) {
         List<String> parts = new ArrayList<>();
@@ -107,111 +155,90 @@ public final class ObjectTimelines {
         return parts.isEmpty() ? "" : "Left out: " + String.join(", and ", parts) + ".";
     }
 
-    /** The changes in the steps that matter, as lines of at most {@value Wrap#WIDTH} characters. */
-    static List<String> lines(RecordedRun recording) {
-        List<ObjectTimeline> changed = ofChangedObjects(recording);
-        // Of a long run, the report shows only the steps that have to do with the failure. focus() lists these steps.
-        List<ObjectTimeline> inFocus = changed.stream()
-                .flatMap(
-                        timeline -> timeline.restrictedToSteps(recording.focus().steps()).stream())
-                .toList();
-        List<ObjectTimeline> timelines = mostRelevant(inFocus, recording.focus(), MAX_TIMELINES_IN_TEXT);
-        int width = timelines.stream()
-                .mapToInt(timeline -> timeline.name().length())
-                .max()
-                .orElse(0);
-        List<String> lines = new ArrayList<>();
-        for (ObjectTimeline timeline : timelines) {
-            String prefix =
-                    "  " + timeline.name() + " ".repeat(width - timeline.name().length()) + "  ";
-            List<String> changes = timeline.changes().stream()
-                    .map(change -> change.step() + ": " + change.text())
-                    .toList();
-            lines.addAll(Wrap.pieces(prefix, changes, /* gap= */ "   "));
+    /**
+     * The attributes of some objects after one step. An {@link Attribute} is a text such as "dirty", with a second text
+     * if the implementation differs from the specification.
+     */
+    private static final class Descriptions {
+        final Map<Key, List<Attribute>> byObject = new LinkedHashMap<>();
+
+        /** Describes the specification's state and the implementation's, and pairs up their attributes. */
+        static Descriptions ofBothSides(StepSnapshot snapshot, Function<Side, Map<Key, List<String>>> describer) {
+            Map<Key, List<String>> spec = describer.apply(snapshot.spec());
+            // There is nothing to compare if the implementation's state could not be read (null), or if it is the same.
+            Side implSide = snapshot.impl();
+            Map<Key, List<String>> impl =
+                    implSide == null || implSide == snapshot.spec() ? spec : describer.apply(implSide);
+            Descriptions descriptions = new Descriptions();
+            spec.forEach((object, texts) -> descriptions.addCompared(object, texts, impl.getOrDefault(object, texts)));
+            return descriptions;
         }
-        String leftOut = describeOmissions(recording, changed.size() - timelines.size());
-        if (!leftOut.isEmpty()) {
-            lines.addAll(Wrap.words("  ", leftOut));
+
+        private void addCompared(Key object, List<String> specTexts, List<String> implTexts) {
+            List<Attribute> attributes = new ArrayList<>();
+            for (int i = 0; i < specTexts.size(); i++) {
+                String implIfDifferent = implTexts.get(i).equals(specTexts.get(i)) ? null : implTexts.get(i);
+                attributes.add(new Attribute(specTexts.get(i), implIfDifferent));
+            }
+            byObject.put(object, attributes);
         }
-        return lines;
+
+        /** Adds an object that only the implementation has, with a single attribute. */
+        void addUncompared(Key object, String text) {
+            byObject.put(object, List.of(new Attribute(text, /* impl= */ null)));
+        }
     }
 
-    /**
-     * Adds a timeline for each object that changes.
-     *
-     * @param describer describes the objects of some kinds, in the state after one step
-     * @param onlyIfSidesDiffer whether to leave out the objects on which specification and implementation always agree
-     */
-    private void addTimelines(
-            Function<RecordedRun.StepSnapshot, Map<TimelineKind.Key, BothSides>> describer, boolean onlyIfSidesDiffer) {
-        Map<TimelineKind.Key, BothSides> latest = describer.apply(snapshots.get(0));
-        Map<TimelineKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
-        latest.keySet().forEach(object -> changesByObject.put(object, new ArrayList<>()));
-        Set<TimelineKind.Key> everDiffering = new HashSet<>();
-        for (RecordedRun.StepSnapshot snapshot : snapshots.subList(1, snapshots.size())) {
-            describer.apply(snapshot).forEach((object, now) -> {
-                BothSides before = latest.getOrDefault(object, now);
-                // The first test is only a cheap shortcut for the second.
-                if (!before.equals(now) && !before.attributes().equals(now.attributes())) {
-                    Change change = new Change(snapshot.step(), before.attributes(), now.attributes());
+    /** Collects the changes of each object, step by step. */
+    private static final class ChangeLog {
+        private final Map<Key, List<Attribute>> latest = new LinkedHashMap<>();
+        private final Map<Key, List<Change>> changesByObject = new LinkedHashMap<>();
+
+        /** The objects on which specification and implementation have differed after some step. */
+        private final Set<Key> everDiffering = new HashSet<>();
+
+        ChangeLog(Descriptions initial) {
+            latest.putAll(initial.byObject);
+            // This fixes the order of the timelines.
+            for (Key object : initial.byObject.keySet()) {
+                changesByObject.put(object, new ArrayList<>());
+            }
+        }
+
+        void addStep(int step, Descriptions afterStep) {
+            for (Map.Entry<Key, List<Attribute>> entry : afterStep.byObject.entrySet()) {
+                Key object = entry.getKey();
+                List<Attribute> after = entry.getValue();
+                List<Attribute> before = latest.put(object, after);
+                if (before != null && !before.equals(after)) {
                     changesByObject
                             .computeIfAbsent(object, key -> new ArrayList<>())
-                            .add(change);
+                            .add(new Change(step, before, after));
                 }
-                if (now.differ()) {
+                if (after.stream().anyMatch(attribute -> attribute.impl() != null)) {
                     everDiffering.add(object);
                 }
-                latest.put(object, now);
-            });
-        }
-        changesByObject.forEach((object, changes) -> {
-            boolean isWanted = !onlyIfSidesDiffer || everDiffering.contains(object);
-            if (isWanted && !changes.isEmpty()) {
-                timelines.add(new ObjectTimeline(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
             }
-        });
-    }
-
-    /** The objects that specification and implementation both have, such as PTEs, pages and swap slots. */
-    private static Map<TimelineKind.Key, BothSides> commonObjects(RecordedRun.StepSnapshot snapshot) {
-        return describeBothSides(snapshot, ObjectDescriptions::describeObjects);
-    }
-
-    private static Map<TimelineKind.Key, BothSides> counters(RecordedRun.StepSnapshot snapshot) {
-        return describeBothSides(snapshot, ObjectDescriptions::describeCounters);
-    }
-
-    private static Map<TimelineKind.Key, BothSides> describeBothSides(
-            RecordedRun.StepSnapshot snapshot,
-            Function<RecordedRun.Side, Map<TimelineKind.Key, List<String>>> describer) {
-        RecordedRun.Side implSide = snapshot.impl();
-        Map<TimelineKind.Key, List<String>> spec = describer.apply(snapshot.spec());
-        // implSide is null if it could not be read. If both sides are equal, the snapshot holds one instance for both.
-        Map<TimelineKind.Key, List<String>> impl =
-                implSide == null || implSide == snapshot.spec() ? Map.of() : describer.apply(implSide);
-        Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
-        spec.forEach((object, attributes) -> objects.put(object, new BothSides(attributes, impl.get(object))));
-        return objects;
-    }
-
-    /** The tags that the implementation has saved for each swap slot. The specification has no such buffers. */
-    private static Map<TimelineKind.Key, BothSides> savedTags(RecordedRun.StepSnapshot snapshot) {
-        Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
-        List<String> savedTags = snapshot.implOnly().savedTags();
-        for (int slot = 0; slot < savedTags.size(); slot++) {
-            SlotId id = snapshot.spec().machine().bounds().slotIds().get(slot);
-            String tags = savedTags.get(slot);
-            objects.put(
-                    TimelineKind.SAVED_TAGS.key(id + " tag buffer", id),
-                    new BothSides(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), /* impl= */ null));
         }
-        return objects;
-    }
 
-    private static Map<TimelineKind.Key, BothSides> contpteBlocks(RecordedRun.StepSnapshot snapshot) {
-        Map<TimelineKind.Key, BothSides> objects = new LinkedHashMap<>();
-        ContpteTimelines.describeBlocks(snapshot)
-                .forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), /* impl= */ null)));
-        return objects;
+        /** A timeline for each object that has changed. */
+        List<ObjectTimeline> timelines() {
+            return timelinesOf(changesByObject.keySet());
+        }
+
+        List<ObjectTimeline> timelinesWhereSidesDiffer() {
+            return timelinesOf(everDiffering);
+        }
+
+        private List<ObjectTimeline> timelinesOf(Set<Key> wanted) {
+            List<ObjectTimeline> timelines = new ArrayList<>();
+            changesByObject.forEach((object, changes) -> {
+                if (wanted.contains(object) && !changes.isEmpty()) {
+                    timelines.add(
+                            new ObjectTimeline(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
+                }
+            });
+            return timelines;
+        }
     }
 }

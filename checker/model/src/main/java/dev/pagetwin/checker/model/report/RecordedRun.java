@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,10 +30,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param snapshots the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps that the report shows, and the pages, addresses and slots that the failure is about
- * @param calls the calls of the design's methods, by step number. A step before the first snapshot has an entry only if
- *     it is in {@code focus}
- * @param progressCheckSteps if a user's design would deadlock or leak after the last step, the further steps that show
- *     this; otherwise empty
+ * @param calls the calls of the design's methods, by step number, counted from 1. A step has no entry if it made no
+ *     calls, or if the report shows neither the step nor its state
+ * @param progressCheckSteps after the last step, the <em>progress check</em> takes further steps, to see whether every
+ *     system call can finish and all memory can be freed. If a user's design fails that check, these are its steps;
+ *     otherwise the list is empty
  */
 public record RecordedRun(
         List<StepSnapshot> snapshots,
@@ -41,7 +42,7 @@ public record RecordedRun(
         ReportFocus focus,
         Map<Integer, TracedStep> calls,
         List<LaterStep> progressCheckSteps) {
-    /** A step after the end of the counterexample. */
+    /** A step of the progress check, with the calls of the design's methods in it. */
     public record LaterStep(Op op, TracedStep calls) {}
 
     /**
@@ -106,69 +107,74 @@ public record RecordedRun(
     }
 
     /**
-     * Runs the steps up to the first failure, and keeps the states from step {@code firstRecordedStep} on.
+     * Runs the steps up to the first failure, and keeps the states from the end of step {@code firstRecordedStep} on.
      *
      * @param traced runs each step on the specification and the design, and records the design's calls
      */
     private static RecordedRun replay(TracedTwin traced, List<Op> ops, ReportFocus focus, int firstRecordedStep) {
         List<StepSnapshot> snapshots = new ArrayList<>();
         Map<Integer, TracedStep> calls = new HashMap<>();
-        // The number of steps taken so far. Steps are numbered from 1, so this is also the number of the latest step.
-        int step = 0;
-        while (step < ops.size() && traced.divergence() == null) {
-            if (step >= firstRecordedStep) {
-                snapshots.add(captureSnapshot(traced, step));
+        int stepsTaken = 0;
+        while (stepsTaken < ops.size() && traced.divergence() == null) {
+            boolean keepsState = stepsTaken >= firstRecordedStep;
+            if (keepsState) {
+                snapshots.add(captureSnapshot(traced, stepsTaken));
             }
-            Op op = ops.get(step);
-            step++;
-            boolean isShown = step > firstRecordedStep || focus.steps().contains(step);
-            CallTracer.Level level = isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
-            if (step == ops.size()) {
-                // For the last step, also record the calls by which the checker inspects the design afterwards.
-                level = CallTracer.Level.QUERIES;
-            }
-            TracedStep stepCalls = traced.step(op, /* length= */ ops.size(), level);
+            int number = stepsTaken + 1;
+            boolean isShown = keepsState || focus.steps().contains(number);
+            CallTracer.Level detail = detailToRecord(isShown, /* isLastStep= */ number == ops.size());
+            TracedStep stepCalls = traced.step(ops.get(number - 1), /* stepsInRun= */ ops.size(), detail);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
-                calls.put(step, stepCalls);
+                calls.put(number, stepCalls);
             }
+            stepsTaken++;
         }
-        snapshots.add(captureSnapshot(traced, step));
+        snapshots.add(captureSnapshot(traced, stepsTaken));
         return new RecordedRun(List.copyOf(snapshots), traced.divergence(), focus, calls, traced.repeatProgressCheck());
+    }
+
+    private static CallTracer.Level detailToRecord(boolean isShown, boolean isLastStep) {
+        if (isLastStep) {
+            // The details, and also the calls by which the checker inspects the design after the step.
+            return CallTracer.Level.QUERIES;
+        }
+        return isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
     }
 
     /** Copies the current states. A failed implementation may throw when it is read; that part then stays empty. */
     private static StepSnapshot captureSnapshot(TracedTwin traced, int step) {
         Twin twin = traced.twin();
-        Machine spec = twin.machine();
-        Side specSide = new Side(spec, Accounting.of(spec));
+        Machine specMachine = twin.machine();
+        Side spec = new Side(specMachine, Accounting.of(specMachine));
         Side impl = traced.unlessItThrows(
-                () -> new Side(twin.implMachine(), twin.implementation().readAccounting(spec)));
-        List<String> savedTags =
-                traced.unlessItThrows(() -> savedTags(twin.implementation().hiddenState(), spec.bounds()));
-        Map<String, Long> rawPtes =
-                traced.unlessItThrows(() -> twin.implementation().rawPtesByAddress(spec));
-        ImplOnlyState implOnly =
-                new ImplOnlyState(savedTags == null ? List.of() : savedTags, rawPtes == null ? Map.of() : rawPtes);
-        // If both sides are equal, keep the specification's object for both. Successive states of the specification
-        // share their unchanged parts, and so need far less memory.
-        return new StepSnapshot(
-                step,
-                specSide,
-                Objects.equals(specSide, impl) ? specSide : impl,
-                implOnly,
-                twin.implementation().events());
+                () -> new Side(twin.implMachine(), twin.implementation().readAccounting(specMachine)));
+        if (spec.equals(impl)) {
+            // This saves much memory, because successive states of the specification share their unchanged parts.
+            impl = spec;
+        }
+        ImplOnlyState implOnly = captureImplOnlyState(traced, specMachine);
+        return new StepSnapshot(step, spec, impl, implOnly, twin.implementation().events());
     }
 
-    /** The saved tags of each swap slot, as hexadecimal digits in which long runs are shortened. */
+    private static ImplOnlyState captureImplOnlyState(TracedTwin traced, Machine specMachine) {
+        Implementation implementation = traced.twin().implementation();
+        List<String> savedTags =
+                traced.unlessItThrows(() -> savedTags(implementation.hiddenState(), specMachine.bounds()));
+        Map<String, Long> rawPtes = traced.unlessItThrows(() -> implementation.rawPtesByAddress(specMachine));
+        return new ImplOnlyState(savedTags == null ? List.of() : savedTags, rawPtes == null ? Map.of() : rawPtes);
+    }
+
+    /** The saved tags of each swap slot as text: a hexadecimal digit for each tag, with repetitions abbreviated. */
     private static List<String> savedTags(HiddenState hiddenState, Bounds bounds) {
         List<String> savedTags = new ArrayList<>();
         for (int slot = 0; slot < bounds.slots(); slot++) {
-            StringBuilder tags = new StringBuilder();
-            boolean hasSavedTags = hiddenState.hasSavedTags(slot);
-            for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
-                tags.append(Character.forDigit(hiddenState.savedTag(slot, granule) & 0xf, 16));
+            StringBuilder digits = new StringBuilder();
+            if (hiddenState.hasSavedTags(slot)) {
+                for (int granule = 0; granule < bounds.granules(); granule++) {
+                    digits.append(Character.forDigit(hiddenState.savedTag(slot, granule) & 0xf, 16));
+                }
             }
-            savedTags.add(RunLengths.ofTags(tags.toString()));
+            savedTags.add(RunLengths.ofTags(digits.toString()));
         }
         return List.copyOf(savedTags);
     }

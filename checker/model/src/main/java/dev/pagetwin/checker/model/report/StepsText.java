@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  * steps of a call are indented below its first step. Step numbers start at 1.
  *
  * <p>If a user wrote the implementation under test, {@link HookText} lists below each step which of the user's methods
- * (<em>hooks</em>) the step has called.
+ * (<em>hooks</em>) have run in it.
  */
 public final class StepsText {
     /**
@@ -41,37 +41,18 @@ public final class StepsText {
     /** The least number of spaces between a step and its meaning. */
     private static final int MIN_SPACES = 2;
 
-    /** The width of a line's {@link #margin} without the step number: two characters for the mark, and two spaces. */
-    private static final int MARGIN_WITHOUT_NUMBER = 4;
-
-    /** The further indentation of a step that continues a call, and of the hook calls below a step. */
+    /** The further indentation of a step that continues a call, and of the hooks below a step. */
     private static final String NESTED = "  ";
 
     private final Counterexample cex;
-
-    /** The steps of {@code cex.steps()}, which end with the failing step, and then any steps after the failure. */
-    private final List<Counterexample.Step> steps;
-
-    /** For each step, the index of the step that began its call. Indices start at 0. */
-    private final List<Integer> firstStepOfCall;
-
-    /** How many digits the highest step number has. */
-    private final int numberWidth;
-
-    private final int meaningColumn;
+    private final RecordedRun recording;
+    private final NumberedSteps steps;
     private final List<String> lines = new ArrayList<>();
 
-    private StepsText(Counterexample cex, List<Integer> shown) {
+    private StepsText(Counterexample cex, RecordedRun recording) {
         this.cex = cex;
-        steps = cex.allSteps();
-        firstStepOfCall = StepGroups.groupByCall(cex.bounds(), cex.allOps()).firstSteps();
-        numberWidth = String.valueOf(steps.size()).length();
-        int widestStep = shown.stream()
-                .mapToInt(number -> margin(number).length() + stepText(number).length())
-                .filter(width -> width + MIN_SPACES <= MAX_MEANING_COLUMN)
-                .max()
-                .orElse(0);
-        meaningColumn = widestStep + MIN_SPACES;
+        this.recording = recording;
+        this.steps = new NumberedSteps(cex);
     }
 
     /**
@@ -85,42 +66,43 @@ public final class StepsText {
      * </ol>
      */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
-        ReportFocus focus = recording.focus();
-        int failing = cex.steps().size();
-        List<Integer> shown = new ArrayList<>(focus.steps());
-        IntStream.rangeClosed(failing + 1, cex.allSteps().size()).forEach(shown::add);
-        StepsText text = new StepsText(cex, shown);
-        String indent = " ".repeat(text.numberWidth + MARGIN_WITHOUT_NUMBER) + NESTED;
-        int previous = 0;
-        for (int number : shown) {
-            text.addRemarksAbove(number, previous);
-            text.addStep(number);
-            TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
-            text.lines.addAll(HookText.lines(indent, calls, focus, cex.divergence(), /* failing= */ number == failing));
-            previous = number;
-        }
-        for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
-            text.lines.addAll(Wrap.words("  then ", OpText.brief(later.op())));
-            text.lines.addAll(HookText.lines(indent, later.calls(), focus, cex.divergence(), /* failing= */ false));
-        }
+        StepsText text = new StepsText(cex, recording);
+        List<Integer> shown = text.numbersToShow();
+        text.addSteps(shown);
+        text.addStepsToHangOrLeak();
         text.addLegend(shown);
-        text.addNoteOnOmittedSteps(focus);
+        text.addNoteOnOmittedSteps();
         return text.lines;
     }
 
-    /** If the run is too long to be shown whole, says how the steps were selected. */
-    private void addNoteOnOmittedSteps(ReportFocus focus) {
-        int shownSteps = focus.steps().size();
-        int stepsOfRun = cex.steps().size();
-        if (shownSteps >= stepsOfRun) {
-            return;
+    /** The selected steps up to the failure, and all steps after it. */
+    private List<Integer> numbersToShow() {
+        List<Integer> shown = new ArrayList<>(recording.focus().steps());
+        IntStream.rangeClosed(steps.failingNumber + 1, steps.lastNumber()).forEach(shown::add);
+        return shown;
+    }
+
+    private void addSteps(List<Integer> shown) {
+        int meaningColumn = meaningColumn(shown);
+        int previous = 0;
+        for (int number : shown) {
+            addRemarksAbove(number, previous);
+            addStep(number, meaningColumn);
+            addHooks(recording.calls().getOrDefault(number, TracedStep.EMPTY), number == steps.failingNumber);
+            previous = number;
         }
-        String selection = "the last of the run";
-        if (!focus.suspectSymbols().isEmpty()) {
-            selection += ", and the last about " + String.join(", ", focus.suspectSymbols());
+    }
+
+    /** The column at which the meanings start: just right of the widest step that is not too wide. */
+    private int meaningColumn(List<Integer> shown) {
+        int column = MIN_SPACES;
+        for (int number : shown) {
+            int needed = steps.margin(number).length() + steps.text(number).length() + MIN_SPACES;
+            if (needed <= MAX_MEANING_COLUMN) {
+                column = Math.max(column, needed);
+            }
         }
-        String count = shownSteps + " of " + Phrases.count(stepsOfRun, "step");
-        lines.addAll(Wrap.words("  ", "Shown are " + count + ": " + selection + ". The file has them all."));
+        return column;
     }
 
     /**
@@ -130,72 +112,48 @@ public final class StepsText {
      * @param previous the number of the step that was shown last, or 0 if there is none
      */
     private void addRemarksAbove(int number, int previous) {
-        String indent = " ".repeat(numberWidth + MARGIN_WITHOUT_NUMBER);
+        String indent = steps.blankMargin();
         if (number > previous + 1) {
             lines.add(indent + "... " + Phrases.count(number - previous - 1, "step"));
         }
-        if (number == cex.steps().size() + 1) {
+        if (number == steps.failingNumber + 1) {
             lines.add(indent + "The program sees it after these steps:");
         }
-        int firstIndex = firstStepOfCall.get(number - 1);
-        boolean followsStepOfSameCall = previous != 0 && firstStepOfCall.get(previous - 1) == firstIndex;
-        if (continuesCall(number) && !followsStepOfSameCall) {
-            String callName = Ops.kindOf(steps.get(firstIndex).op()).path();
-            lines.add(indent + callName + ", from step " + (firstIndex + 1) + ", goes on:");
+        int first = steps.firstOfCall(number);
+        boolean followsStepOfSameCall = previous != 0 && steps.firstOfCall(previous) == first;
+        if (steps.continuesCall(number) && !followsStepOfSameCall) {
+            String callName = Ops.kindOf(steps.get(first).op()).path();
+            lines.add(indent + callName + ", from step " + first + ", goes on:");
         }
-    }
-
-    /** Whether the step belongs to a call that an earlier step began. */
-    private boolean continuesCall(int number) {
-        return firstStepOfCall.get(number - 1) != number - 1;
     }
 
     /** Adds a step and its meaning. The meaning starts beside the step's last line if there is room, else below it. */
-    private void addStep(int number) {
-        List<String> stepLines = new ArrayList<>(Wrap.words(margin(number), stepText(number)));
-        String lastLine = stepLines.get(stepLines.size() - 1);
-        String leftOfMeaning = "";
-        if (lastLine.length() + MIN_SPACES <= meaningColumn) {
-            leftOfMeaning = stepLines.remove(stepLines.size() - 1);
+    private void addStep(int number, int meaningColumn) {
+        lines.addAll(Wrap.words(steps.margin(number), steps.text(number)));
+        int last = lines.size() - 1;
+        boolean fitsBeside = lines.get(last).length() + MIN_SPACES <= meaningColumn;
+        String leftOfMeaning = fitsBeside ? lines.remove(last) : "";
+        lines.addAll(Wrap.words(CexText.pad(leftOfMeaning, meaningColumn), steps.meaning(number)));
+    }
+
+    private void addHooks(TracedStep traced, boolean isFailingStep) {
+        String indent = steps.blankMargin() + NESTED;
+        lines.addAll(HookText.lines(indent, traced, recording.focus(), cex.divergence(), isFailingStep));
+    }
+
+    /** Adds the steps that the checker itself has taken at the end, and in which the implementation hangs or leaks. */
+    private void addStepsToHangOrLeak() {
+        for (RecordedRun.LaterStep step : recording.progressCheckSteps()) {
+            lines.addAll(Wrap.words("  then ", OpText.brief(step.op())));
+            addHooks(step.calls(), /* isFailingStep= */ false);
         }
-        lines.addAll(stepLines);
-        lines.addAll(Wrap.words(CexText.pad(leftOfMeaning, meaningColumn), meaning(steps.get(number - 1))));
     }
 
-    private static String meaning(Counterexample.Step step) {
-        boolean hasSucceeded = !(step.result() instanceof Result.Failed || step.result() instanceof Result.Rejected);
-        return (hasSucceeded ? "" : "tried: ") + OpText.phrase(step.op());
-    }
-
-    /** The start of a step's line: the mark of the failing step, the number, and the indentation. */
-    private String margin(int number) {
-        String mark = number == cex.steps().size() ? "> " : "  ";
-        String rightAlignedNumber =
-                " ".repeat(numberWidth - String.valueOf(number).length()) + number;
-        String indentation = continuesCall(number) ? NESTED : "";
-        return mark + rightAlignedNumber + "  " + indentation;
-    }
-
-    /**
-     * The step, with its result unless that is a plain success. If the implementation's result differs from the result
-     * that the specification expects, both are shown.
-     */
-    private String stepText(int number) {
-        Counterexample.Step step = steps.get(number - 1);
-        String expected = step.result().text();
-        boolean isFailingStep = number == cex.steps().size();
-        String found = isFailingStep ? cex.divergence().implResult(expected) : expected;
-        if (!found.equals(expected)) {
-            return OpText.brief(step.op()) + " = " + found + ", expected " + expected;
-        }
-        return OpText.brief(step.op()) + (step.result().equals(Result.OK) ? "" : " = " + expected);
-    }
-
-    /** Explains the ids used in the steps. */
+    /** Explains the ids used in the steps, as in "A is a process; v0, v1 are virtual pages." */
     private void addLegend(List<Integer> shown) {
         Bounds bounds = cex.bounds();
         Set<Id> used = new HashSet<>();
-        shown.forEach(number -> used.addAll(OpText.ids(steps.get(number - 1).op())));
+        shown.forEach(number -> used.addAll(OpText.ids(steps.get(number).op())));
         List<String> clauses = new ArrayList<>();
         addLegendClause(clauses, used, bounds.mmIds(), "a process", "processes");
         addLegendClause(clauses, used, bounds.vaIds(), "a virtual page", "virtual pages");
@@ -213,7 +171,7 @@ public final class StepsText {
             punctuated.add(clauses.get(i) + (i == clauses.size() - 1 ? "." : ";"));
         }
         lines.add("");
-        lines.addAll(Wrap.pieces("  ", punctuated, " "));
+        lines.addAll(Wrap.pieces("  ", punctuated, /* gap= */ " "));
     }
 
     /** Adds a clause such as "v0, v1 are virtual pages" if any id of this kind is used. */
@@ -223,6 +181,97 @@ public final class StepsText {
                 idsOfKind.stream().filter(used::contains).map(Id::symbol).toList();
         if (!symbols.isEmpty()) {
             clauses.add(String.join(", ", symbols) + (symbols.size() == 1 ? " is " + singular : " are " + plural));
+        }
+    }
+
+    /** If the run is too long to be shown whole, says how the steps were selected. */
+    private void addNoteOnOmittedSteps() {
+        ReportFocus focus = recording.focus();
+        int shownSteps = focus.steps().size();
+        int stepsOfRun = cex.steps().size();
+        if (shownSteps >= stepsOfRun) {
+            return;
+        }
+        String selection = "the last of the run";
+        if (!focus.suspectSymbols().isEmpty()) {
+            selection += ", and the last about " + String.join(", ", focus.suspectSymbols());
+        }
+        String count = shownSteps + " of " + Phrases.count(stepsOfRun, "step");
+        lines.addAll(Wrap.words("  ", "Shown are " + count + ": " + selection + ". The file has them all."));
+    }
+
+    /** Looks up a counterexample's steps by their numbers, and gives the three parts of a step's line. */
+    private static final class NumberedSteps {
+        private final Counterexample cex;
+
+        /** The steps up to the failure, and any steps after it. */
+        private final List<Counterexample.Step> allSteps;
+
+        /** For each step, the index in {@link #allSteps} of the step that began its kernel call. */
+        private final List<Integer> firstIndexOfCall;
+
+        /** The number of the step that fails. */
+        final int failingNumber;
+
+        NumberedSteps(Counterexample cex) {
+            this.cex = cex;
+            allSteps = cex.allSteps();
+            firstIndexOfCall = StepGroups.groupByCall(cex.bounds(), cex.allOps()).firstSteps();
+            failingNumber = cex.steps().size();
+        }
+
+        Counterexample.Step get(int number) {
+            return allSteps.get(number - 1);
+        }
+
+        int lastNumber() {
+            return allSteps.size();
+        }
+
+        /** The number of the step that began this step's kernel call. */
+        int firstOfCall(int number) {
+            return firstIndexOfCall.get(number - 1) + 1;
+        }
+
+        boolean continuesCall(int number) {
+            return firstOfCall(number) != number;
+        }
+
+        /** The start of a step's line: the mark of the failing step, the number, and the indentation. */
+        String margin(int number) {
+            String mark = number == failingNumber ? "> " : "  ";
+            String alignment = " ".repeat(digits(lastNumber()) - digits(number));
+            String indentation = continuesCall(number) ? NESTED : "";
+            return mark + alignment + number + "  " + indentation;
+        }
+
+        /** Spaces in place of the mark, the number and the gap after it. */
+        String blankMargin() {
+            return "  " + " ".repeat(digits(lastNumber())) + "  ";
+        }
+
+        private static int digits(int number) {
+            return String.valueOf(number).length();
+        }
+
+        /**
+         * The step, with its result unless that is a plain success. If the implementation's result differs from the
+         * result that the specification expects, both are shown.
+         */
+        String text(int number) {
+            Counterexample.Step step = get(number);
+            String expected = step.result().text();
+            String found = number == failingNumber ? cex.divergence().implResult(expected) : expected;
+            if (!found.equals(expected)) {
+                return OpText.brief(step.op()) + " = " + found + ", expected " + expected;
+            }
+            return OpText.brief(step.op()) + (step.result().equals(Result.OK) ? "" : " = " + expected);
+        }
+
+        String meaning(int number) {
+            Counterexample.Step step = get(number);
+            boolean wasInVain = step.result() instanceof Result.Failed || step.result() instanceof Result.Rejected;
+            return (wasInVain ? "tried: " : "") + OpText.phrase(step.op());
         }
     }
 }

@@ -30,40 +30,35 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * specification side by side with the implementation under test, which is called the <em>design</em>.
  *
  * <p>If a user wrote the design, a {@link CallTracer} records each call of its <em>hooks</em>, the methods that the
- * kernel calls. For any other design, only the hardware's updates of PTEs are recorded.
+ * kernel calls. For any other design, a {@link HardwareUpdateLog} records only the hardware's updates of PTEs. Either
+ * way, the record of a step is a {@link TracedStep}.
  */
 final class TracedTwin {
-    /** Null if the design's calls cannot be traced. */
+    /** Null if the design's calls cannot be traced. Then {@link #hardwareUpdates} is used instead. */
     private final @Nullable CallTracer tracer;
+
+    private final HardwareUpdateLog hardwareUpdates = new HardwareUpdateLog();
 
     private final Twin twin;
 
-    /** The sizes of the machine. The hang detector derives its limit for one step from them. */
-    private final Geometry geometry;
-
     /** Takes steps on the twin, and checks each. */
-    private final LiveRun run;
+    private final LiveRun checkedRun;
 
-    /** The hardware's updates of PTEs in the current step. Used only if there is no tracer. */
-    private final List<TracedCall> hardwareUpdates = new ArrayList<>();
+    /** The sizes of the machine. */
+    private final Geometry geometry;
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
         tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
         twin = new Twin(bounds, kernel, compare, RunObserver.NONE);
-        run = new LiveRun(twin);
+        checkedRun = new LiveRun(twin);
         if (tracer != null) {
             twin.implementation().setStepListener(tracer);
+            // With each call, the tracer notes how many hardware events, such as TLB flushes, the step has had so far.
             tracer.countEventsBy(twin.implementation()::eventCount);
         } else {
-            List<TracedCall> updates = hardwareUpdates;
-            twin.implementation().setStepListener(new StepListener() {
-                @Override
-                public void hardwareMarks(MmId mm, Va va, boolean dirty) {
-                    updates.add(TracedCall.ofHardwareUpdate(mm, va, dirty));
-                }
-            });
+            twin.implementation().setStepListener(hardwareUpdates);
         }
     }
 
@@ -74,28 +69,43 @@ final class TracedTwin {
     /** The failure of the last checked step, or null. */
     @Nullable
     Divergence divergence() {
-        return run.divergence();
+        return checkedRun.divergence();
     }
 
     /**
-     * Runs and checks one step, and returns the design's calls in it.
+     * Runs one step on the specification and the design, checks it, and returns its record.
      *
-     * @param length the number of steps in the whole run. A long run compares whole states only at intervals
+     * @param stepsInRun the length of the whole run. A long run compares whole states only at intervals
      * @param level how much detail to record
      */
-    TracedStep step(Op op, int length, CallTracer.Level level) {
-        TracedStep calls = trace(level, () -> run.preparedForReplay(length).take(op));
-        // Besides the hook calls, the trace has the queries with which the checker then read the design's state. A
-        // failed progress check has made such queries in later states too. Those would mislead, so drop all queries.
-        return hasFailedProgressCheck() ? new TracedStep(calls.hooks(), /* queries= */ List.of()) : calls;
+    TracedStep step(Op op, int stepsInRun, CallTracer.Level level) {
+        startRecording(level);
+        checkedRun.preparedForReplay(stepsInRun).take(op);
+        TracedStep recorded = stopRecording(level);
+        if (hasFailedProgressCheck()) {
+            // The queries are the calls with which the checker reads the design's state after the step. Here they
+            // include reads of the later states that the progress check has visited, and would mislead.
+            return new TracedStep(recorded.hooks(), /* queries= */ List.of());
+        }
+        return recorded;
+    }
+
+    /**
+     * Runs one step on the design alone, and returns its record. If the design throws, the exception is ignored,
+     * because the run is already known to fail.
+     */
+    TracedStep stepUnchecked(Op op, CallTracer.Level level) {
+        startRecording(level);
+        unlessItThrows(() -> twin.implementation().run(op));
+        return stopRecording(level);
     }
 
     /**
      * Whether the last step has failed the <em>progress check</em>. That check runs further steps, to see whether every
-     * call in progress can finish and all memory can be freed.
+     * system call can finish and all memory can be freed.
      */
     private boolean hasFailedProgressCheck() {
-        Divergence divergence = run.divergence();
+        Divergence divergence = checkedRun.divergence();
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
@@ -104,9 +114,10 @@ final class TracedTwin {
      * design gets stuck or leaks. Returns an empty list if that check has not failed, or if there is no tracer.
      */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
-        Stall stall = tracer != null && hasFailedProgressCheck()
-                ? twin.implementation().findStall()
-                : null;
+        if (tracer == null || !hasFailedProgressCheck()) {
+            return List.of();
+        }
+        Stall stall = twin.implementation().findStall();
         if (stall == null) {
             return List.of();
         }
@@ -115,37 +126,49 @@ final class TracedTwin {
                 .toList();
     }
 
-    /**
-     * Runs a step on the implementation alone, and returns the design's calls in it. If the design throws, the
-     * exception is ignored, because the run is already known to fail.
-     */
-    TracedStep stepUnchecked(Op op, CallTracer.Level level) {
-        return trace(level, () -> unlessItThrows(() -> twin.implementation().run(op)));
+    private void startRecording(CallTracer.Level level) {
+        if (tracer != null) {
+            tracer.start(level);
+        } else {
+            hardwareUpdates.clear();
+        }
     }
 
-    /** Runs a step, and returns the design's calls in it. */
-    private TracedStep trace(CallTracer.Level level, Runnable step) {
-        if (tracer == null) {
-            hardwareUpdates.clear();
-            step.run();
-            return level == CallTracer.Level.NOTHING
-                    ? TracedStep.EMPTY
-                    : new TracedStep(List.copyOf(hardwareUpdates), /* queries= */ List.of());
+    private TracedStep stopRecording(CallTracer.Level level) {
+        if (tracer != null) {
+            return tracer.stop();
         }
-        tracer.start(level);
-        step.run();
-        return tracer.stop();
+        return level == CallTracer.Level.NOTHING ? TracedStep.EMPTY : hardwareUpdates.toTracedStep();
     }
 
     /** Runs code that calls the design. Returns null if it throws, so that the failure's report can still be made. */
     <T extends Object> @Nullable T unlessItThrows(Supplier<T> code) {
+        // If the design loops for ever, the hang detector makes it throw. The limit depends on the machine's size.
         HangDetector.resetBudget(geometry);
         try {
             return code.get();
         } catch (Throwable e) {
-            // This resets the hang detector, and rethrows errors that are not the design's fault.
+            // Called only for its effects: it resets the hang detector, and rethrows what is not the design's fault.
             CaughtExceptions.findRealFailure(e);
             return null;
+        }
+    }
+
+    /** Notes each time that hardware makes a PTE young or dirty. A report lists these updates like hook calls. */
+    private static final class HardwareUpdateLog implements StepListener {
+        private final List<TracedCall> updates = new ArrayList<>();
+
+        @Override
+        public void hardwareMarks(MmId mm, Va va, boolean dirty) {
+            updates.add(TracedCall.ofHardwareUpdate(mm, va, dirty));
+        }
+
+        void clear() {
+            updates.clear();
+        }
+
+        TracedStep toTracedStep() {
+            return new TracedStep(List.copyOf(updates), /* queries= */ List.of());
         }
     }
 }

@@ -17,36 +17,66 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Works out what a random search has not covered, and which of these gaps are unacceptable. The search uses this class
+ * Works out what a random search has not reached, and which of these gaps are unacceptable. The search uses this class
  * while it runs, to decide whether to go on. {@link CheckReport} uses it at the end, for the verdict.
  *
- * <p>Two things are covered. An <em>operation</em> (a kind of step) is covered once it has run. A <em>property</em> (a
- * rule of the form "if precondition, then ...") is covered once its precondition has held.
+ * <p>A search should run each <em>operation</em> (a kind of step, such as fork). It should also meet the precondition
+ * of each <em>property</em> (a rule of the form "if precondition, then ..."), since otherwise the rule was not tested.
  *
- * @param presets one row for each <em>preset</em> that was searched. A preset is a machine size with a set of enabled
- *     operations
+ * <p>Less is required if the user has chosen a <em>design</em>, which is another implementation than pagetwin's own
+ * reference implementation. A correct design may make some operations impossible.
+ *
+ * @param presets the <em>presets</em> that were searched. A preset is a machine size with a set of enabled operations
  * @param coverage how often each operation has run, and how often each precondition has held
- * @param checksChosenDesign false if the search tests the reference implementation (pagetwin's own). True if the user
- *     has chosen another implementation, a <em>design</em>. A correct design may make some operations unreachable
+ * @param checksChosenDesign whether the search tests such a design
  */
 public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, boolean checksChosenDesign) {
     /** A cache for {@link #operationsOf}, which a running search calls often. */
     private static final Map<String, List<String>> OPERATIONS_BY_PRESET = new ConcurrentHashMap<>();
 
-    /**
-     * The names of the operations and properties that the search had to reach and did not. Properties are required
-     * only of the reference implementation, and only in a search of all presets.
-     */
+    /** The names of the operations and properties that the search had to reach and did not. */
     public List<String> requiredButMissing() {
-        List<String> neverRun = operationsNeverRun();
-        if (checksChosenDesign) {
-            return requiredOfEveryDesign(neverRun);
-        }
-        List<String> missing = new ArrayList<>(neverRun);
+        return checksChosenDesign ? missingForChosenDesign() : missingForReference();
+    }
+
+    /** The reference implementation must reach every operation, and in a search of all presets every property too. */
+    private List<String> missingForReference() {
+        List<String> missing = new ArrayList<>(operationsNeverRun());
         if (includesAllPresets()) {
             missing.addAll(propertiesNeverMet());
         }
         return missing;
+    }
+
+    /**
+     * A design must reach the operations of {@link #presetsToCover}, with a few exceptions. For example, KSM does not
+     * merge tagged pages, so it never merges under a design that tags every page.
+     */
+    private List<String> missingForChosenDesign() {
+        List<String> neverRun = operationsNeverRun();
+        Set<String> enabled = enabledOperations(presetsToCover());
+        return neverRun.stream()
+                .filter(operation -> enabled.contains(operation) && !Refinement.mayNeverRun(operation))
+                .toList();
+    }
+
+    /**
+     * The searched presets that are known to reach all their operations, or if there are none, all searched presets.
+     */
+    private List<PresetRow> presetsToCover() {
+        List<PresetRow> reliable = presets.stream()
+                .filter(row -> isKnownToReachAllItsOperations(row.preset()))
+                .toList();
+        return reliable.isEmpty() ? presets : reliable;
+    }
+
+    private static boolean isKnownToReachAllItsOperations(String preset) {
+        return preset.startsWith("tiny-") || isCombinationOfFeatures(preset);
+    }
+
+    /** Whether the preset's name is a list of features, such as {@code swap+fork}. */
+    private static boolean isCombinationOfFeatures(String preset) {
+        return !Features.in(preset).isEmpty();
     }
 
     /**
@@ -57,10 +87,10 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
         if (!checksChosenDesign) {
             return List.of();
         }
-        List<String> required = requiredButMissing();
+        List<String> unacceptable = missingForChosenDesign();
         return operationsNeverRun().stream()
-                .filter(name -> coverage.operations().containsKey(name))
-                .filter(name -> !required.contains(name))
+                .filter(operation -> coverage.operations().containsKey(operation))
+                .filter(operation -> !unacceptable.contains(operation))
                 .toList();
     }
 
@@ -104,38 +134,11 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
                 Presets.forRandomTests().stream().map(Preset::name).toList());
     }
 
-    /**
-     * Keeps only the operations that every correct design must reach.
-     *
-     * <p>Some presets are known to reach every operation that they enable. If the search includes such presets, only
-     * their operations are required. Otherwise the operations of all searched presets are required.
-     *
-     * <p>A few operations are never required. For example, KSM does not merge tagged pages, so it never merges under a
-     * design that tags every page.
-     */
-    private List<String> requiredOfEveryDesign(List<String> operations) {
-        List<PresetRow> reachingAll = presets.stream()
-                .filter(UnreachedCoverage::reachesAllItsOperations)
-                .toList();
-        Set<String> required = enabledOperations(reachingAll.isEmpty() ? presets : reachingAll);
-        return operations.stream()
-                .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
-                .toList();
-    }
-
-    /**
-     * Whether a preset is known to reach every operation that it enables. That is true of tiny presets, and of
-     * combinations of features such as {@code swap+fork}.
-     */
-    private static boolean reachesAllItsOperations(PresetRow row) {
-        return row.preset().startsWith("tiny-") || !Features.in(row.preset()).isEmpty();
-    }
-
     /** The operations that the presets enable. */
     private static Set<String> enabledOperations(List<PresetRow> presets) {
-        Set<String> kinds = new HashSet<>();
-        presets.forEach(row -> kinds.addAll(operationsOf(row.preset())));
-        return kinds;
+        Set<String> operations = new HashSet<>();
+        presets.forEach(row -> operations.addAll(operationsOf(row.preset())));
+        return operations;
     }
 
     /** The names of the operations that a preset enables; none if its name is unknown. */

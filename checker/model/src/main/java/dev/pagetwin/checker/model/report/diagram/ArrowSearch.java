@@ -107,7 +107,8 @@ final class ArrowSearch {
      */
     private void take(Node node, Op op) {
         Machine after = op.step(node.machine()).machine();
-        if (after == node.machine()) {
+        boolean changesNothing = after == node.machine();
+        if (changesNothing) {
             return;
         }
         Snapshot snapshot = node.implementation();

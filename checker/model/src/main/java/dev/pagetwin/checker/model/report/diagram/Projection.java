@@ -15,21 +15,21 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says, for one state of the model machine, in which box of a state diagram each object is. There is a diagram for each
- * kind of object: PTEs, pages, swap slots and so on. A box is a {@link DiagramState}, such as "this PTE is a swap
+ * Reduces the model machine to what the state diagrams show of it. There is a diagram for each kind of object: PTEs,
+ * pages, swap slots and so on. A projection holds the {@link DiagramState} of each object, such as "this PTE is a swap
  * entry".
  *
- * <p>If a step moves an object to another box, the object has followed an {@link Arrow}. {@link #arrowsTo} finds these
- * arrows by comparing the projections before and after the step.
+ * <p>If a step changes an object's state, the object has followed an {@link Arrow} of its diagram. {@link #arrowsTo}
+ * finds these arrows by comparing the projections before and after the step.
  */
 public final class Projection {
     /**
-     * The box of each object, or null if no box applies. All machines of one size list their objects in the same order.
+     * The state of each object, or null while its diagram has no state for it. All machines of one size list their
+     * objects in the same order.
      */
     private final List<@Nullable DiagramState> states = new ArrayList<>();
 
@@ -41,13 +41,12 @@ public final class Projection {
         for (MmId mm : m.bounds().mmIds()) {
             for (Va va : m.bounds().vaIds()) {
                 projection.states.add(m.alive(mm) ? pteState(m.mm(mm), va) : DiagramState.PTE_NONE);
-                projection.states.add(m.alive(mm) ? placeOfTags(m, mm, va) : null);
+                projection.states.add(m.alive(mm) ? tagsState(m, m.mm(mm), va) : null);
             }
         }
         for (Pfn frame : m.bounds().pfns()) {
             projection.states.add(pageState(m, frame));
-            boolean startsTagStorageBlock = Objects.equals(frame, m.blockAround(frame));
-            if (startsTagStorageBlock) {
+            if (startsTagStorageBlock(m, frame)) {
                 projection.states.add(tagStorageState(m, frame));
             }
         }
@@ -83,20 +82,7 @@ public final class Projection {
         return hasContpte ? of(m, snapshot.implOnly().rawPtes()) : of(m);
     }
 
-    /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
-    public static boolean hasMixedContBits(RecordedRun.StepSnapshot snapshot, MmId mm, Va va) {
-        int blockPtes = snapshot.spec().machine().bounds().cont();
-        // The size of a block is a power of two, so this rounds down to the start of the block: 21 & -16 is 16.
-        int first = va.index() & -blockPtes;
-        Map<String, Long> rawPtes = snapshot.implOnly().rawPtes();
-        long ptesWithCont = IntStream.range(first, first + blockPtes)
-                .mapToLong(index -> rawPtes.getOrDefault(mm + " v" + index, PteCodec.NONE))
-                .filter(PteCodec::isCont)
-                .count();
-        return ptesWithCont > 0 && ptesWithCont < blockPtes;
-    }
-
-    /** The arrow of each object that is in another box in {@code after}. Both machines must have the same size. */
+    /** The arrow of each object that has another state in {@code after}. Both machines must have the same size. */
     public List<Arrow> arrowsTo(Projection after) {
         List<Arrow> arrows = new ArrayList<>();
         for (int i = 0; i < states.size(); i++) {
@@ -121,9 +107,9 @@ public final class Projection {
     }
 
     private static DiagramState pteState(Mm mm, Va va) {
-        // Call.Installing is a swap-in fault that is about to set the PTE. At that point Linux still has the swap
-        // entry, but the model has already dropped it. Show what Linux has.
-        if (mm.call() instanceof Call.Installing fault && fault.va().equals(va)) {
+        // Just before a swap-in fault sets the PTE, Linux still has the swap entry, but the model has already dropped
+        // it. Show what Linux has.
+        if (pageAboutToBeMapped(mm, va) != null) {
             return DiagramState.PTE_SWAP;
         }
         Pte pte = mm.ptes().get(va);
@@ -136,29 +122,36 @@ public final class Projection {
         return pte instanceof Pte.Swap ? DiagramState.PTE_SWAP : DiagramState.PTE_MIGRATION;
     }
 
-    /**
-     * Where the tags of an address are: in its page, saved for its swap slot, or both. Null if the address has no tags.
-     * Also null if it has neither a present PTE nor a swap entry.
-     */
-    private static @Nullable DiagramState placeOfTags(Machine m, MmId mm, Va va) {
-        Pte pte = m.mm(mm).ptes().get(va);
-        if (pte instanceof Pte.Present present) {
-            return placeOfTags(m, present.page(), m.slotOf(present.page()));
-        }
-        // A swap-in fault is about to set the PTE, so the address's page is the page of that fault.
-        if (m.mm(mm).call() instanceof Call.Installing fault && fault.va().equals(va)) {
-            return placeOfTags(m, fault.page(), m.slotOf(fault.page()));
-        }
-        return pte instanceof Pte.Swap swap ? placeOfTags(m, m.cachedAt(swap.slot()), swap.slot()) : null;
+    /** If a swap-in fault is about to set the PTE of this address, the page that it will map; otherwise null. */
+    private static @Nullable Pfn pageAboutToBeMapped(Mm mm, Va va) {
+        return mm.call() instanceof Call.Installing fault && fault.va().equals(va) ? fault.page() : null;
     }
 
-    /** Where the tags are, given an address's page in memory and its swap slot. Either may be missing (null). */
-    private static @Nullable DiagramState placeOfTags(Machine m, @Nullable Pfn page, @Nullable SlotId slot) {
-        boolean saved = slot != null && m.tagStore().saved().has(slot);
-        if (page != null && m.page(page).tagged()) {
-            return saved ? DiagramState.TAGS_IN_BOTH : DiagramState.TAGS_IN_PAGE;
+    /** Where the tags of an address are. Null if the address has no tags, or is neither present nor swapped. */
+    private static @Nullable DiagramState tagsState(Machine m, Mm mm, Va va) {
+        Pte pte = mm.ptes().get(va);
+        Pfn page = pte instanceof Pte.Present present ? present.page() : pageAboutToBeMapped(mm, va);
+        if (page != null) {
+            return whereTagsAre(m, page, m.slotOf(page));
         }
-        return saved ? DiagramState.TAGS_SAVED : null;
+        if (pte instanceof Pte.Swap swap) {
+            Pfn pageInSwapCache = m.cachedAt(swap.slot());
+            return whereTagsAre(m, pageInSwapCache, swap.slot());
+        }
+        return null;
+    }
+
+    /** Whether the tags are in the page, saved for the swap slot, or both. Null if there are no tags. */
+    private static @Nullable DiagramState whereTagsAre(Machine m, @Nullable Pfn page, @Nullable SlotId slot) {
+        boolean areSaved = slot != null && hasSavedTags(m, slot);
+        if (page != null && m.page(page).tagged()) {
+            return areSaved ? DiagramState.TAGS_IN_BOTH : DiagramState.TAGS_IN_PAGE;
+        }
+        return areSaved ? DiagramState.TAGS_SAVED : null;
+    }
+
+    private static boolean hasSavedTags(Machine m, SlotId slot) {
+        return m.tagStore().saved().has(slot);
     }
 
     /** Null for a frame that is offline, whose flags the model does not keep. */
@@ -176,47 +169,49 @@ public final class Projection {
         };
     }
 
+    /** What keeps a slot in use: a page, swap entries, or both. */
     private static DiagramState slotState(Machine m, SlotId slot) {
         if (m.slot(slot).state() != SlotState.IN_USE) {
             return DiagramState.SLOT_FREE;
         }
-        // users() counts the swap entries that refer to the slot.
-        if (m.users(slot) == 0) {
-            // No swap entry is left, so only a page keeps the slot in use.
+        int swapEntries = m.users(slot);
+        if (swapEntries == 0) {
             return DiagramState.SLOT_PAGE;
         }
-        // The slot has swap entries. It may have a page too: in the swap cache, or in a swap-in fault that bypasses the
-        // cache. Such a fault "claims" the slot.
-        boolean hasPage = m.cachedAt(slot) != null || m.claimed(slot);
-        return hasPage ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
+        boolean isInSwapCache = m.cachedAt(slot) != null;
+        boolean isReadBypassingSwapCache = m.claimed(slot);
+        return isInSwapCache || isReadBypassingSwapCache ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
     }
 
+    /** Whether tags are saved for a slot, and if so, how many swap entries share them. */
     private static DiagramState savedTagsState(Machine m, SlotId slot) {
-        if (!m.tagStore().saved().has(slot)) {
+        if (!hasSavedTags(m, slot)) {
             return DiagramState.SAVED_NONE;
         }
-        // The box depends on the number of swap entries for the slot.
-        return switch (m.users(slot)) {
+        int swapEntries = m.users(slot);
+        return switch (swapEntries) {
             case 0 -> DiagramState.SAVED_CACHED;
             case 1 -> DiagramState.SAVED_ONE;
             default -> DiagramState.SAVED_SHARED;
         };
     }
 
-    /**
-     * The box of a block of dynamic tag storage: RAM that holds either the tags of other pages or ordinary data.
-     * {@code block} is its first frame.
-     */
-    private static DiagramState tagStorageState(Machine m, Pfn block) {
-        boolean holdsTagsOfSomePage = !m.users(block).isEmpty();
+    private static boolean startsTagStorageBlock(Machine m, Pfn frame) {
+        Pfn firstFrameOfBlock = m.blockAround(frame);
+        return frame.equals(firstFrameOfBlock);
+    }
+
+    /** The state of a block of dynamic tag storage: RAM that holds either the tags of other pages or ordinary data. */
+    private static DiagramState tagStorageState(Machine m, Pfn firstFrame) {
+        boolean holdsTagsOfSomePage = !m.users(firstFrame).isEmpty();
         if (holdsTagsOfSomePage) {
             return DiagramState.BLOCK_TAGS;
         }
-        // A claimed block is being taken for tags, but holds none yet.
-        if (m.claimed(block)) {
+        boolean isBeingTakenForTags = m.claimed(firstFrame);
+        if (isBeingTakenForTags) {
             return DiagramState.BLOCK_CLAIMED;
         }
-        return m.empty(block) ? DiagramState.BLOCK_FREE : DiagramState.BLOCK_DATA;
+        return m.empty(firstFrame) ? DiagramState.BLOCK_FREE : DiagramState.BLOCK_DATA;
     }
 
     /**
@@ -224,16 +219,35 @@ public final class Projection {
      * while a PMD maps the block.
      */
     private static @Nullable DiagramState contpteState(Machine m, MmId mm, List<Va> block, Map<String, Long> rawPtes) {
-        boolean isPmdMapped = m.alive(mm) && m.mm(mm).leafOf(block.get(0)) != null;
+        if (!m.alive(mm)) {
+            return DiagramState.CONT_EMPTY;
+        }
+        Mm process = m.mm(mm);
+        boolean isPmdMapped = process.leafOf(block.get(0)) != null;
         if (isPmdMapped) {
             return null;
         }
         for (Va va : block) {
-            if (m.alive(mm) && m.mm(mm).mapped(va) != null) {
-                long raw = rawPtes.getOrDefault(mm + " " + va, PteCodec.NONE);
-                return PteCodec.isCont(raw) ? DiagramState.CONT_FOLDED : DiagramState.CONT_UNFOLDED;
+            if (process.mapped(va) != null) {
+                return hasContBit(rawPtes, mm, va.index()) ? DiagramState.CONT_FOLDED : DiagramState.CONT_UNFOLDED;
             }
         }
         return DiagramState.CONT_EMPTY;
+    }
+
+    /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
+    public static boolean hasMixedContBits(RecordedRun.StepSnapshot snapshot, MmId mm, Va va) {
+        int blockPtes = snapshot.spec().machine().bounds().cont();
+        // The size of a block is a power of two, so this rounds down to the start of the block: 21 & -16 is 16.
+        int first = va.index() & -blockPtes;
+        Map<String, Long> rawPtes = snapshot.implOnly().rawPtes();
+        long ptesWithCont = IntStream.range(first, first + blockPtes)
+                .filter(vaIndex -> hasContBit(rawPtes, mm, vaIndex))
+                .count();
+        return ptesWithCont > 0 && ptesWithCont < blockPtes;
+    }
+
+    private static boolean hasContBit(Map<String, Long> rawPtes, MmId mm, int vaIndex) {
+        return PteCodec.isCont(rawPtes.getOrDefault(mm + " v" + vaIndex, PteCodec.NONE));
     }
 }

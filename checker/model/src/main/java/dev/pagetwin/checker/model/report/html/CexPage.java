@@ -161,7 +161,8 @@ public final class CexPage {
     private String replayWarning(Divergence recorded) {
         if (design == null) {
             // In this message, "show" is the command "pagetwin show".
-            return "Shown as recorded, not replayed: the states are the specification's. Give show the design to see its own.";
+            return "Shown as recorded, not replayed: the states are the specification's. "
+                    + "Give show the design to see its own.";
         }
         // This is null if the replay has not failed.
         Divergence replayed = recording.divergence();

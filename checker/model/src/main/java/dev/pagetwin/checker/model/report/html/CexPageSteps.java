@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.report.HookText;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.SourceExcerpts.Piece;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
@@ -15,12 +16,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the list of steps for {@link CexPage}, the HTML page of a run. Each step becomes a map of values for the
- * page's template: the operation, its result, and its <em>hook calls</em>. A hook is a method of the design (the
- * implementation under test) that the kernel calls.
+ * Builds the list of steps for {@link CexPage}, the HTML page of a run. The page shows each step's operation, its
+ * result, and its <em>hook calls</em>. A hook is a method of the design (the implementation under test) that the kernel
+ * calls. First add the steps, and then get the values for the page's template from {@link #templateValues}.
  */
 final class CexPageSteps {
     /**
@@ -32,70 +32,64 @@ final class CexPageSteps {
      */
     private record HookRow(boolean nested, boolean isGap, String text, List<Piece> place) {}
 
+    /** One step on the page. An empty text is not shown. */
+    private static final class ListedStep {
+        final Op op;
+        final boolean fails;
+
+        /** The hook calls of a long run are recorded only for some steps. */
+        final boolean areHooksRecorded;
+
+        final List<HookRow> hooks;
+        String result = "";
+        String remark = "";
+        String headingAbove = "";
+
+        ListedStep(Op op, boolean fails, boolean areHooksRecorded, List<HookRow> hooks) {
+            this.op = op;
+            this.fails = fails;
+            this.areHooksRecorded = areHooksRecorded;
+            this.hooks = hooks;
+        }
+    }
+
     /** The states and hook calls of a replay of the run. */
     private final RecordedRun recording;
 
     /** Turns source locations into links. */
     private final SourceExcerpts sources;
 
-    /** The template's values for each step; see {@link #addStep}. */
-    private final List<Map<String, Object>> steps = new ArrayList<>();
-
-    /** The operation of each of the {@link #steps}. */
-    private final List<Op> ops = new ArrayList<>();
+    private final List<ListedStep> steps = new ArrayList<>();
 
     CexPageSteps(RecordedRun recording, SourceExcerpts sources) {
         this.recording = recording;
         this.sources = sources;
     }
 
-    /**
-     * Adds three groups of steps:
-     *
-     * <ol>
-     *   <li>the steps up to and including the failing step;
-     *   <li>the steps of the <em>progress check</em>, if that check has failed. It runs on after the last step, and
-     *       tries to finish all system calls and to free all memory;
-     *   <li>the further steps that a user program needs to notice the failure.
-     * </ol>
-     */
+    /** Adds the steps of a counterexample, whose last step fails, and any steps that show the consequences. */
     void addStepsOfFailure(Counterexample cex) {
-        int stepCount = cex.steps().size();
-        cex.steps().subList(0, stepCount - 1).forEach(this::addPassingStep);
-        Counterexample.Step last = cex.steps().get(stepCount - 1);
-        Map<String, Object> failedStep = addStep(last.op(), callsOfNextStep(), /* fails= */ true);
-        String specResult = last.result().text();
-        String implResult = cex.divergence().implResult(specResult);
-        // The two results are equal if the step has failed only because the states differ.
-        failedStep.put(
-                "result",
-                implResult.equals(specResult) ? resultText(last.result()) : implResult + ", expected " + specResult);
-
-        for (RecordedRun.LaterStep later : recording.progressCheckSteps()) {
-            addStep(later.op(), later.calls(), /* fails= */ false);
-        }
-        addHeadingAbove(stepCount, "The check of progress goes on:");
-
-        // cex.impact() has the third group of steps, and the harm that the program suffers after them.
+        int last = cex.steps().size() - 1;
+        cex.steps().subList(0, last).forEach(this::addPassingStep);
+        addFailingStep(cex.steps().get(last), cex.divergence());
+        addStepsOfProgressCheck();
         Counterexample.Impact impact = cex.impact();
         if (impact != null && !impact.steps().isEmpty()) {
-            int first = steps.size();
-            impact.steps().forEach(this::addPassingStep);
-            addHeadingAbove(first, "The program sees it after these steps:");
-            steps.get(steps.size() - 1).put("remark", impact.harm().words());
-        }
-    }
-
-    /** Puts a heading above the step with this index, if there is such a step. */
-    private void addHeadingAbove(int index, String heading) {
-        if (index < steps.size()) {
-            steps.get(index).put("heading", heading);
+            addStepsUntilProgramIsHarmed(impact);
         }
     }
 
     /** Adds a step on which the design agrees with the specification. */
     void addPassingStep(Counterexample.Step step) {
-        addStep(step.op(), callsOfNextStep(), /* fails= */ false).put("result", resultText(step.result()));
+        ListedStep listed = addStepOfRun(step.op(), /* fails= */ false);
+        listed.result = resultText(step.result());
+    }
+
+    private void addFailingStep(Counterexample.Step step, Divergence failure) {
+        ListedStep listed = addStepOfRun(step.op(), /* fails= */ true);
+        String expected = step.result().text();
+        String found = failure.implResult(expected);
+        // The two results are equal if the step has failed only because the states differ.
+        listed.result = found.equals(expected) ? resultText(step.result()) : found + ", expected " + expected;
     }
 
     /** The page shows no result for a step that has simply succeeded. */
@@ -103,73 +97,98 @@ final class CexPageSteps {
         return result.equals(Result.OK) ? "" : result.text();
     }
 
-    /** The hook calls of the step that is added next; null if they were not recorded. */
-    private @Nullable TracedStep callsOfNextStep() {
-        int number = steps.size() + 1;
-        // A long run is fully recorded only for its last steps. The record begins with the state after firstStep().
-        boolean isInRecordedRange = number > recording.firstStep() && number <= recording.lastStep();
-        // Within that range, a missing entry means that the step made no calls. Outside it, the calls are unknown.
-        return isInRecordedRange
-                ? recording.calls().getOrDefault(number, TracedStep.EMPTY)
-                : recording.calls().get(number);
+    /**
+     * The <em>progress check</em> runs on after the last step, and tries to finish all system calls and to free all
+     * memory. The recording has its steps only if it has failed.
+     */
+    private void addStepsOfProgressCheck() {
+        int first = steps.size();
+        for (RecordedRun.LaterStep step : recording.progressCheckSteps()) {
+            List<HookRow> hooks = hookRows(step.calls(), /* fails= */ false);
+            steps.add(new ListedStep(step.op(), /* fails= */ false, /* areHooksRecorded= */ true, hooks));
+        }
+        if (steps.size() > first) {
+            steps.get(first).headingAbove = "The check of progress goes on:";
+        }
     }
 
-    /**
-     * Adds a step, and returns its values for the template so that the caller can set more. {@code calls} is null if
-     * the step's hook calls were not recorded.
-     */
-    private Map<String, Object> addStep(Op op, @Nullable TracedStep calls, boolean fails) {
+    /** Adds the further steps that a user program needs to notice the failure, and says what harm it then suffers. */
+    private void addStepsUntilProgramIsHarmed(Counterexample.Impact impact) {
+        int first = steps.size();
+        impact.steps().forEach(this::addPassingStep);
+        steps.get(first).headingAbove = "The program sees it after these steps:";
+        steps.get(steps.size() - 1).remark = impact.harm().words();
+    }
+
+    /** Adds the next step, with the hook calls that the recording has for its number. */
+    private ListedStep addStepOfRun(Op op, boolean fails) {
+        int number = steps.size() + 1;
+        // For a step between two recorded states, the calls are known even without an entry: it has made none.
+        boolean isBetweenRecordedStates = number > recording.firstStep() && number <= recording.lastStep();
+        boolean areHooksRecorded = isBetweenRecordedStates || recording.calls().containsKey(number);
+        TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
+        ListedStep listed = new ListedStep(op, fails, areHooksRecorded, hookRows(calls, fails));
+        steps.add(listed);
+        return listed;
+    }
+
+    private List<HookRow> hookRows(TracedStep calls, boolean fails) {
         List<HookRow> hooks = new ArrayList<>();
-        TracedStep knownCalls = calls == null ? TracedStep.EMPTY : calls;
-        for (HookText.Row row : HookText.rows(knownCalls, recording.focus(), recording.divergence(), fails)) {
+        for (HookText.Row row : HookText.rows(calls, recording.focus(), recording.divergence(), fails)) {
             // Only a place in the user's own code becomes a link.
             List<Piece> place = row.byUser() ? sources.splitIntoLinks(row.place()) : List.of(Piece.plain(row.place()));
             hooks.add(new HookRow(row.nested(), row.isGap(), row.text(), place));
         }
-        String name = Ops.kindOf(op).name();
-        ops.add(op);
-        Map<String, Object> step = new HashMap<>(Map.of("result", "", "remark", "", "heading", ""));
-        step.put("n", steps.size() + 1);
-        step.put("line", OpText.of(op));
-        step.put("op", name);
-        step.put("args", OpText.briefArgs(op));
-        step.put("phrase", OpText.phrase(op));
-        step.put("function", Ops.kindOf(op).kernelFunction());
-        step.put("fails", fails);
-        step.put("isRecorded", calls != null);
-        step.put("hooks", hooks);
-        steps.add(step);
-        return step;
+        return hooks;
     }
 
     /** Adds a remark to the step with this number. Numbers start at 1. */
     void setRemark(int number, String remark) {
-        steps.get(number - 1).put("remark", remark);
-    }
-
-    /** Returns the template's values for each step. Call this after the last step was added. */
-    List<Map<String, Object>> templateValues() {
-        groupByCall();
-        return steps;
+        steps.get(number - 1).remark = remark;
     }
 
     /**
-     * Marks the steps that continue a kernel call, so that the page can indent them. A kernel call, such as a system
-     * call or a page fault, may take several steps. If a step of another call came in between, the next step of the
-     * interrupted call also gets a label such as "reclaim, from step 4".
+     * Returns the template's values for each step.
+     *
+     * <p>A system call or a page fault may take several steps, and the page indents all but the first. If other steps
+     * come in between, the step that resumes the call also gets a label such as "reclaim, from step 4".
      */
-    private void groupByCall() {
+    List<Map<String, Object>> templateValues() {
         Bounds bounds = recording.snapshots().get(0).spec().machine().bounds();
-        // For each step, the index of the first step of its call.
-        List<Integer> firstSteps = StepGroups.groupByCall(bounds, ops).firstSteps();
+        List<Op> ops = steps.stream().map(step -> step.op).toList();
+        List<Integer> firstIndexOfCall = StepGroups.groupByCall(bounds, ops).firstSteps();
+        List<Map<String, Object>> valuesOfSteps = new ArrayList<>();
         for (int i = 0; i < steps.size(); i++) {
-            int first = firstSteps.get(i);
+            int first = firstIndexOfCall.get(i);
             boolean continuesCall = first != i;
-            boolean isResumed = continuesCall && firstSteps.get(i - 1) != first;
-            steps.get(i).put("continuesCall", continuesCall);
-            // The path of an operation is the part of its name before the dot, such as "reclaim".
-            String resumedCall = isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "";
-            steps.get(i).put("resumes", resumedCall);
+            boolean resumesCall = continuesCall && firstIndexOfCall.get(i - 1) != first;
+            Map<String, Object> values = valuesOf(steps.get(i), /* number= */ i + 1);
+            values.put("continuesCall", continuesCall);
+            values.put("resumes", resumesCall ? callName(ops.get(first)) + ", from step " + (first + 1) : "");
+            valuesOfSteps.add(values);
         }
+        return valuesOfSteps;
+    }
+
+    /** The part of the operation's name before the dot, such as "reclaim" in "reclaim.add-to-swap". */
+    private static String callName(Op op) {
+        return Ops.kindOf(op).path();
+    }
+
+    private static Map<String, Object> valuesOf(ListedStep step, int number) {
+        Map<String, Object> values = new HashMap<>();
+        values.put("n", number);
+        values.put("line", OpText.of(step.op));
+        values.put("op", Ops.kindOf(step.op).name());
+        values.put("args", OpText.briefArgs(step.op));
+        values.put("phrase", OpText.phrase(step.op));
+        values.put("function", Ops.kindOf(step.op).kernelFunction());
+        values.put("result", step.result);
+        values.put("remark", step.remark);
+        values.put("heading", step.headingAbove);
+        values.put("fails", step.fails);
+        values.put("isRecorded", step.areHooksRecorded);
+        values.put("hooks", step.hooks);
+        return values;
     }
 }

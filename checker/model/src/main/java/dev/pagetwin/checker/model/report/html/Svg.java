@@ -60,6 +60,7 @@ public final class Svg {
         return new String[] {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
     }
 
+    /** A straight line between two points. */
     public Svg line(String style, double x1, double y1, double x2, double y2) {
         // In an SVG path, M moves to a point and L draws a line to a point.
         return path(style, "M" + point(x1, y1) + "L" + point(x2, y2));

@@ -24,15 +24,8 @@ import java.util.Set;
  * {@code mm=B va=v3} needs two processes and four virtual pages.
  *
  * <p>The sizes of a machine are called its <em>bounds</em>. {@link #infer} starts from the smallest machine, and
- * enlarges it in stages:
- *
- * <ol>
- *   <li>for the arguments that the steps give;
- *   <li>for the sizes that the file sets on its {@code bounds} line;
- *   <li>for the arguments that the steps omit, such as the frame that a fault allocates;
- *   <li>for a {@code finish} line, which runs all calls in progress to their end;
- *   <li>to a whole number of folios.
- * </ol>
+ * enlarges it in stages. A size is a {@link MachineSize}, such as {@code MMS} (processes), {@code VAS} (virtual pages)
+ * or {@code GRANULES} (tags per page).
  */
 final class InferredBounds {
     /** The largest machine that a step file can describe. */
@@ -53,12 +46,8 @@ final class InferredBounds {
     /** The most PTEs in a contpte block. */
     private static final int MAX_CONT = 1024;
 
-    /** Bounds with the most swap devices, which are used only to parse a device's id. The other sizes do not matter. */
-    private static final Bounds WITH_ALL_DEVICES =
-            new Bounds(1, 1, 1, /* slots= */ MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
-
-    /** The operations that need large folios, by the part of their name before the dot (their path). */
-    private static final Set<String> LARGE_FOLIO_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
+    /** The kernel calls that need large folios. The name of a call is the part of a step's name before the dot. */
+    private static final Set<String> LARGE_FOLIO_CALLS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
 
     private final Map<MachineSize, Integer> sizes = new EnumMap<>(MachineSize.class);
 
@@ -68,106 +57,62 @@ final class InferredBounds {
      * Returns the sizes, keyed by the names that a {@code bounds} line uses, such as {@code pages}. An optional size is
      * left out if it has its default.
      *
-     * @param settings the sizes on the file's {@code bounds} line, by the same names
+     * @param settings the sizes that the file itself sets on its {@code bounds} line, by the same names
      */
     static Map<String, Integer> infer(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
         List<WrittenStep> steps = WrittenLine.steps(lines);
         InferredBounds inferred = new InferredBounds();
-        inferred.includeMinimum();
+        inferred.startWithSmallestMachine();
         for (WrittenStep step : steps) {
-            inferred.includeGiven(step);
+            inferred.makeRoomForOperation(step.kind());
+            inferred.makeRoomForGivenArguments(step);
         }
         inferred.addSpareTag();
-        inferred.includeSettings(settings);
+        inferred.applySettings(settings);
         for (WrittenStep step : steps) {
-            inferred.includeOmitted(step);
+            inferred.makeRoomForOmittedArguments(step);
         }
         if (lines.stream().anyMatch(WrittenLine.FinishLine.class::isInstance)) {
-            inferred.leaveRoomToFinish(steps);
+            inferred.makeRoomToFinish(steps.size());
         }
-        inferred.roundUpAll();
-        Map<String, Integer> sizesByKey = new HashMap<>();
-        inferred.sizes.forEach((size, value) -> sizesByKey.put(size.key(), value));
-        return sizesByKey;
+        inferred.roundAndLimit();
+        return inferred.sizesByKey();
     }
 
-    private void includeMinimum() {
-        raiseTo(MachineSize.MMS, 1);
-        raiseTo(MachineSize.VAS, 1);
-        raiseTo(MachineSize.PAGES, 1);
-        raiseTo(MachineSize.SLOTS, 1);
-        raiseTo(MachineSize.GRANULES, 1);
-        raiseTo(MachineSize.TAGS, 2);
-        raiseTo(MachineSize.DATA, 2);
+    private void startWithSmallestMachine() {
+        sizes.put(MachineSize.MMS, 1);
+        sizes.put(MachineSize.VAS, 1);
+        sizes.put(MachineSize.PAGES, 1);
+        sizes.put(MachineSize.SLOTS, 1);
+        sizes.put(MachineSize.GRANULES, 1);
+        sizes.put(MachineSize.TAGS, 2);
+        sizes.put(MachineSize.DATA, 2);
     }
 
-    /**
-     * Adds one more tag value, which no step uses. At boot, every frame is filled with the highest tag value. If a step
-     * stored that same value, nobody could tell the stored tag from a tag that is left over from boot.
-     */
-    private void addSpareTag() {
-        raiseTo(MachineSize.TAGS, Math.min(sizes.getOrDefault(MachineSize.TAGS, 2) + 1, LARGEST.tags()));
-    }
-
-    /**
-     * Copies three sizes from the file's {@code bounds} line, because other sizes depend on them: {@code cont} (the
-     * PTEs in a contpte block), {@code order} (the largest folio order) and {@code devices} (the swap devices).
-     */
-    private void includeSettings(Map<String, Word> settings) throws CexException {
-        includeSetting(settings, MachineSize.CONT, MAX_CONT);
-        boolean stepsUseLargeFolios = sizes.containsKey(MachineSize.ORDER);
-        if (stepsUseLargeFolios) {
-            // Make the folios at least as large as a contpte block. For a block of 16 PTEs, that is order 4.
-            int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault(MachineSize.CONT, 1));
-            raiseTo(MachineSize.ORDER, Math.min(blockOrder, Bounds.MAX_ORDER));
+    /** Makes room for what an operation needs whatever its arguments are. */
+    private void makeRoomForOperation(OpKind operation) {
+        String call = operation.path();
+        if (LARGE_FOLIO_CALLS.contains(call)) {
+            raiseTo(MachineSize.ORDER, 1);
         }
-        includeSetting(settings, MachineSize.ORDER, Bounds.MAX_ORDER);
-        includeSetting(settings, MachineSize.DEVICES, MAX_DEVICES);
-    }
-
-    /**
-     * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device.
-     */
-    private void roundUpAll() {
-        // Both a folio and a contpte block must fit a whole number of times.
-        int alignment = Math.max(folioPages(), sizes.getOrDefault(MachineSize.CONT, 1));
-        int devices = sizes.getOrDefault(MachineSize.DEVICES, 1);
-        // With a unit of 1, this only caps the number of processes.
-        roundUp(MachineSize.MMS, /* unit= */ 1, LARGEST.mms());
-        roundUp(MachineSize.VAS, alignment, LARGEST.vas());
-        roundUp(MachineSize.PAGES, alignment, LARGEST.pages());
-        roundUp(MachineSize.SLOTS, devices * folioPages(), LARGEST.slots());
-        // Remove the entry if its value is 1. One device is the default, which a bounds line omits.
-        sizes.remove(MachineSize.DEVICES, 1);
-    }
-
-    /** If the file gives this size, uses the file's value, which must be from 1 to {@code max}. */
-    private void includeSetting(Map<String, Word> settings, MachineSize size, int max) throws CexException {
-        Word given = settings.get(size.key());
-        if (given != null) {
-            sizes.put(size, given.parseNumber(1, max));
+        if (operation.type() == TagRange.class) {
+            // TagRange tags a named part of a page. With too few granules, some of these parts would be the same.
+            raiseTo(MachineSize.GRANULES, 4);
         }
     }
 
     /** Makes room for each id, value and range that a step names. */
-    private void includeGiven(WrittenStep step) throws CexException {
-        if (LARGE_FOLIO_PATHS.contains(step.kind().path())) {
-            raiseTo(MachineSize.ORDER, 1);
-        }
-        if (step.kind().type() == TagRange.class) {
-            // TagRange tags a named part of a page. With too few granules (tags per page), some parts would be the
-            // same.
-            raiseTo(MachineSize.GRANULES, 4);
-        }
+    private void makeRoomForGivenArguments(WrittenStep step) throws CexException {
         int length = rangeLength(step);
         for (OpKind.Arg arg : step.kind().args()) {
             int value = givenNumber(step, arg);
+            // The size that the value must stay within, such as SLOTS for slot=s2; null if there is none.
             MachineSize size = MachineSize.limiting(arg);
             if (arg.name().equals("objects")) {
                 // objects=3 divides a page into 3 heap objects, each with its own tag. So the page needs 3 granules.
                 raiseTo(MachineSize.GRANULES, value);
             } else if (size == MachineSize.VAS || size == MachineSize.OFFSETS) {
-                // The value is the start of a range, and the whole range must fit.
+                // A range of addresses or of file offsets must fit whole, so va=v2 len=3 needs 5 virtual pages.
                 raiseTo(size, value + length);
             } else if (size == MachineSize.ORDER) {
                 // An operation with an order works on large folios, which have at least order 1.
@@ -179,8 +124,45 @@ final class InferredBounds {
         }
     }
 
-    /** Adds room for what a step omits: it may need a new page, slot, child process or destination range. */
-    private void includeOmitted(WrittenStep step) throws CexException {
+    /**
+     * Adds one more tag value, which no step uses. At boot, every frame is filled with the highest tag value. If a step
+     * stored that same value, nobody could tell the stored tag from a tag that is left over from boot.
+     */
+    private void addSpareTag() {
+        raiseTo(MachineSize.TAGS, Math.min(sizeOrOne(MachineSize.TAGS) + 1, LARGEST.tags()));
+    }
+
+    /**
+     * Copies three sizes from the file's {@code bounds} line, because other sizes depend on them: {@code cont} (the
+     * PTEs in a contpte block), {@code order} (the largest folio order) and {@code devices} (the swap devices).
+     */
+    private void applySettings(Map<String, Word> settings) throws CexException {
+        applySetting(settings, MachineSize.CONT, MAX_CONT);
+        // This needs the size of a contpte block. An order that the file sets overrides it.
+        makeLargeFoliosFillContpteBlock();
+        applySetting(settings, MachineSize.ORDER, Bounds.MAX_ORDER);
+        applySetting(settings, MachineSize.DEVICES, MAX_DEVICES);
+    }
+
+    /** If the file gives this size, uses the file's value, which must be from 1 to {@code max}. */
+    private void applySetting(Map<String, Word> settings, MachineSize size, int max) throws CexException {
+        Word given = settings.get(size.key());
+        if (given != null) {
+            sizes.put(size, given.parseNumber(1, max));
+        }
+    }
+
+    /** For a block of 16 PTEs, large folios get at least order 4. */
+    private void makeLargeFoliosFillContpteBlock() {
+        boolean stepsUseLargeFolios = sizes.containsKey(MachineSize.ORDER);
+        if (stepsUseLargeFolios) {
+            int blockOrder = Integer.numberOfTrailingZeros(sizeOrOne(MachineSize.CONT));
+            raiseTo(MachineSize.ORDER, Math.min(blockOrder, Bounds.MAX_ORDER));
+        }
+    }
+
+    /** A step may omit what it allocates, such as the frame of a fault. Adds room for that. */
+    private void makeRoomForOmittedArguments(WrittenStep step) throws CexException {
         for (OpKind.Arg arg : step.kind().args()) {
             MachineSize size = MachineSize.limiting(arg);
             if (size == null || step.arguments().containsKey(arg.name())) {
@@ -189,21 +171,47 @@ final class InferredBounds {
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
                 // The step may allocate frames or slots for a whole folio.
                 increase(size, folioPages());
-            } else if (arg.name().equals("child") || arg.name().equals("to")) {
-                // "child" is the new process of a fork. A fork has no range, so rangeLength is 1: one more process.
-                // "to" is the destination of an mremap, which needs as many more addresses as its range has.
+            } else if (arg.name().equals("child")) {
+                // The new process of a fork.
+                increase(size, 1);
+            } else if (arg.name().equals("to")) {
+                // The destination of an mremap needs as many more addresses as its range has.
                 increase(size, rangeLength(step));
             }
         }
     }
 
     /**
-     * Adds frames for a {@code finish} line. To finish a call, the kernel may swap in or copy each page that is mapped.
+     * Adds frames for a {@code finish} line, which runs all calls in progress to their end. To do so, the kernel may
+     * swap in or copy each page that is mapped.
      */
-    private void leaveRoomToFinish(List<WrittenStep> steps) {
-        int addresses = sizes.getOrDefault(MachineSize.MMS, 1) * sizes.getOrDefault(MachineSize.VAS, 1);
+    private void makeRoomToFinish(int stepCount) {
+        int addresses = sizeOrOne(MachineSize.MMS) * sizeOrOne(MachineSize.VAS);
         // The estimate is one folio for each step, but no more than one frame for each address.
-        increase(MachineSize.PAGES, Math.min(addresses, steps.size() * folioPages()));
+        increase(MachineSize.PAGES, Math.min(addresses, stepCount * folioPages()));
+    }
+
+    /**
+     * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device, but
+     * not beyond the largest machine.
+     */
+    private void roundAndLimit() {
+        sizes.put(MachineSize.MMS, Math.min(sizeOrOne(MachineSize.MMS), LARGEST.mms()));
+        int alignment = Math.max(folioPages(), sizeOrOne(MachineSize.CONT));
+        roundUp(MachineSize.VAS, alignment, LARGEST.vas());
+        roundUp(MachineSize.PAGES, alignment, LARGEST.pages());
+        roundUp(MachineSize.SLOTS, sizeOrOne(MachineSize.DEVICES) * folioPages(), LARGEST.slots());
+    }
+
+    private Map<String, Integer> sizesByKey() {
+        Map<String, Integer> sizesByKey = new HashMap<>();
+        sizes.forEach((size, value) -> {
+            boolean isDefault = size == MachineSize.DEVICES && value == 1;
+            if (!isDefault) {
+                sizesByKey.put(size.key(), value);
+            }
+        });
+        return sizesByKey;
     }
 
     /**
@@ -230,12 +238,22 @@ final class InferredBounds {
             return 0;
         }
         // The parser checks a value against bounds. The real bounds are not known yet, so use the largest.
-        Bounds limits = arg.type() == SwapDeviceId.class ? WITH_ALL_DEVICES : LARGEST;
+        Bounds limits = arg.type() == SwapDeviceId.class ? withMostDevices() : LARGEST;
         Object value = new ArgumentValues(arg, limits).readHandWritten(given);
         if (value instanceof Id id) {
             return id.index();
         }
         return value instanceof Integer number ? number : 0;
+    }
+
+    /** Bounds that accept the id of any swap device. Their other sizes do not matter. */
+    private static Bounds withMostDevices() {
+        return new Bounds(1, 1, 1, /* slots= */ MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
+    }
+
+    /** The size so far, or 1 if nothing has set it. */
+    private int sizeOrOne(MachineSize size) {
+        return sizes.getOrDefault(size, 1);
     }
 
     private int folioPages() {
@@ -252,7 +270,7 @@ final class InferredBounds {
 
     /** Rounds a size up to a multiple of the unit, but not beyond the maximum. */
     private void roundUp(MachineSize size, int unit, int max) {
-        int units = (sizes.getOrDefault(size, 1) + unit - 1) / unit;
+        int units = (sizeOrOne(size) + unit - 1) / unit;
         sizes.put(size, Math.min(units, max / unit) * unit);
     }
 }
