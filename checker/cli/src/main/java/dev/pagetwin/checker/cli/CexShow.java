@@ -73,7 +73,7 @@ final class CexShow {
 
     /** Returns a recording that starts at boot. The given recording may hold only the end of a long run. */
     private RecordedRun withAllStates(RecordedRun recording) {
-        if (recording.firstStep() == 0) {
+        if (recording.firstRecordedStep() == 0) {
             return recording;
         }
         if (design != null) {

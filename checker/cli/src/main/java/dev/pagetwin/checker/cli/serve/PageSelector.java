@@ -62,7 +62,7 @@ final class PageSelector {
     private static SelectedPage pageOfFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
         RecordedRun.StepSnapshot end = recording.snapshotAfter(recording.lastStep());
-        int previousStep = Math.max(recording.firstStep(), end.step() - 1);
+        int previousStep = Math.max(recording.firstRecordedStep(), end.step() - 1);
         Machine beforeLastStep = recording.snapshotAfter(previousStep).spec().machine();
         Divergence failure = run.divergence();
         // A failure lists the differences between the specification and the implementation. This predicate tests

@@ -80,7 +80,7 @@ final class ContpteTimelines {
             return List.of();
         }
         List<ObjectTimeline.Change> changes = new ArrayList<>();
-        for (int step = recording.firstStep() + 1; step <= recording.lastStep(); step++) {
+        for (int step = recording.firstRecordedStep() + 1; step <= recording.lastStep(); step++) {
             List<String> ranges = new ArrayList<>();
             for (HardwareEvent event : recording.snapshotAfter(step).events()) {
                 if (event instanceof HardwareEvent.Flushed flush) {

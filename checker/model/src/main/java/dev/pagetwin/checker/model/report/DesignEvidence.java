@@ -82,7 +82,7 @@ final class DesignEvidence {
             }
         });
         // After the failing step, a teardown may have tried to finish all system calls and to free all memory.
-        for (RecordedRun.LaterStep teardownStep : recording.progressCheckSteps()) {
+        for (RecordedRun.ProgressCheckStep teardownStep : recording.progressCheckSteps()) {
             for (TracedCall call : teardownStep.calls().hooks()) {
                 calls.add(new HookCall(call, "at teardown", /* isBeforeFailure= */ false));
             }
@@ -134,7 +134,7 @@ final class DesignEvidence {
                 .orElse(null);
         // A recording may cover only some steps. The monitor needs the state before the failing step and its events.
         boolean hasStatesAroundFailure =
-                recording.firstStep() < failure.step() && recording.lastStep() == failure.step();
+                recording.firstRecordedStep() < failure.step() && recording.lastStep() == failure.step();
         if (monitor == null || !hasStatesAroundFailure) {
             return Optional.empty();
         }

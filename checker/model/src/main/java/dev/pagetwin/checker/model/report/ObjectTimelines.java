@@ -146,8 +146,8 @@ public final class ObjectTimelines {
     /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
     private static String describeOmissions(RecordedRun recording, int hiddenTimelines) {
         List<String> parts = new ArrayList<>();
-        if (recording.firstStep() > 0) {
-            parts.add("the changes before step " + (recording.firstStep() + 1));
+        if (recording.firstRecordedStep() > 0) {
+            parts.add("the changes before step " + (recording.firstRecordedStep() + 1));
         }
         if (hiddenTimelines > 0) {
             parts.add(Phrases.count(hiddenTimelines, "more object") + " that changed");

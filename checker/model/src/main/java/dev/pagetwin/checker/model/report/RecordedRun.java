@@ -41,9 +41,9 @@ public record RecordedRun(
         @Nullable Divergence divergence,
         ReportFocus focus,
         Map<Integer, TracedStep> calls,
-        List<LaterStep> progressCheckSteps) {
+        List<ProgressCheckStep> progressCheckSteps) {
     /** A step of the progress check, with the calls of the design's methods in it. */
-    public record LaterStep(Op op, TracedStep calls) {}
+    public record ProgressCheckStep(Op op, TracedStep calls) {}
 
     /**
      * The states after one step.
@@ -87,18 +87,18 @@ public record RecordedRun(
     }
 
     /** The first step whose state is recorded; 0 is boot. */
-    public int firstStep() {
+    public int firstRecordedStep() {
         return snapshots.get(0).step();
     }
 
     /** The number of steps that were taken. */
     public int lastStep() {
-        return firstStep() + snapshots.size() - 1;
+        return firstRecordedStep() + snapshots.size() - 1;
     }
 
-    /** The states after a step from {@link #firstStep} to {@link #lastStep}. */
+    /** The states after a step from {@link #firstRecordedStep} to {@link #lastStep}. */
     public StepSnapshot snapshotAfter(int step) {
-        return snapshots.get(step - firstStep());
+        return snapshots.get(step - firstRecordedStep());
     }
 
     /** A copy with another failure. */
@@ -123,7 +123,7 @@ public record RecordedRun(
             int number = stepsTaken + 1;
             boolean isShown = keepsState || focus.steps().contains(number);
             CallTracer.Level detail = detailToRecord(isShown, /* isLastStep= */ number == ops.size());
-            TracedStep stepCalls = traced.step(ops.get(number - 1), /* stepsInRun= */ ops.size(), detail);
+            TracedStep stepCalls = traced.stepAndCheck(ops.get(number - 1), /* stepsInRun= */ ops.size(), detail);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
                 calls.put(number, stepCalls);
             }
@@ -146,7 +146,7 @@ public record RecordedRun(
         Twin twin = traced.twin();
         Machine specMachine = twin.machine();
         Side spec = new Side(specMachine, Accounting.of(specMachine));
-        Side impl = traced.unlessItThrows(
+        Side impl = traced.getOrNullIfThrown(
                 () -> new Side(twin.implMachine(), twin.implementation().readAccounting(specMachine)));
         if (spec.equals(impl)) {
             // This saves much memory, because successive states of the specification share their unchanged parts.
@@ -159,8 +159,8 @@ public record RecordedRun(
     private static ImplOnlyState captureImplOnlyState(TracedTwin traced, Machine specMachine) {
         Implementation implementation = traced.twin().implementation();
         List<String> savedTags =
-                traced.unlessItThrows(() -> savedTags(implementation.hiddenState(), specMachine.bounds()));
-        Map<String, Long> rawPtes = traced.unlessItThrows(() -> implementation.rawPtesByAddress(specMachine));
+                traced.getOrNullIfThrown(() -> savedTags(implementation.hiddenState(), specMachine.bounds()));
+        Map<String, Long> rawPtes = traced.getOrNullIfThrown(() -> implementation.rawPtesByAddress(specMachine));
         return new ImplOnlyState(savedTags == null ? List.of() : savedTags, rawPtes == null ? Map.of() : rawPtes);
     }
 

@@ -128,7 +128,7 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
         List<Set<String>> symbolsByStep = new ArrayList<>();
         for (Op op : ops) {
             Set<String> symbols = symbolsOf(op);
-            TracedStep calls = replay == null ? TracedStep.EMPTY : replay.stepUnchecked(op, CallTracer.Level.CALLS);
+            TracedStep calls = replay == null ? TracedStep.EMPTY : replay.stepImplementationOnly(op, CallTracer.Level.CALLS);
             for (TracedCall hook : calls.hooks()) {
                 symbols.addAll(hook.operands().symbols());
                 hook.services()
@@ -159,7 +159,7 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
      * Whether a changed field of the design seems to concern a slot or address of the failure. That is a guess from the
      * numbers in the design's own keys and values: {@code saved[37]} may concern {@code s37} or {@code v37}.
      */
-    boolean isAboutField(FieldChange change) {
+    boolean seemsAboutChange(FieldChange change) {
         return NUMBER.matcher(change.text())
                 .results()
                 .anyMatch(number ->

@@ -143,7 +143,7 @@ public final class StepsText {
 
     /** Adds the steps that the checker itself has taken at the end, and in which the implementation hangs or leaks. */
     private void addStepsToHangOrLeak() {
-        for (RecordedRun.LaterStep step : recording.progressCheckSteps()) {
+        for (RecordedRun.ProgressCheckStep step : recording.progressCheckSteps()) {
             lines.addAll(Wrap.words("  then ", OpText.brief(step.op())));
             addHooks(step.calls(), /* isFailingStep= */ false);
         }

@@ -78,7 +78,7 @@ final class TracedTwin {
      * @param stepsInRun the length of the whole run. A long run compares whole states only at intervals
      * @param level how much detail to record
      */
-    TracedStep step(Op op, int stepsInRun, CallTracer.Level level) {
+    TracedStep stepAndCheck(Op op, int stepsInRun, CallTracer.Level level) {
         startRecording(level);
         checkedRun.preparedForReplay(stepsInRun).take(op);
         TracedStep recorded = stopRecording(level);
@@ -94,9 +94,9 @@ final class TracedTwin {
      * Runs one step on the design alone, and returns its record. If the design throws, the exception is ignored,
      * because the run is already known to fail.
      */
-    TracedStep stepUnchecked(Op op, CallTracer.Level level) {
+    TracedStep stepImplementationOnly(Op op, CallTracer.Level level) {
         startRecording(level);
-        unlessItThrows(() -> twin.implementation().run(op));
+        getOrNullIfThrown(() -> twin.implementation().run(op));
         return stopRecording(level);
     }
 
@@ -113,7 +113,7 @@ final class TracedTwin {
      * Runs the steps of a failed progress check again, and records their hook calls. These steps show how a user's
      * design gets stuck or leaks. Returns an empty list if that check has not failed, or if there is no tracer.
      */
-    List<RecordedRun.LaterStep> repeatProgressCheck() {
+    List<RecordedRun.ProgressCheckStep> repeatProgressCheck() {
         if (tracer == null || !hasFailedProgressCheck()) {
             return List.of();
         }
@@ -122,7 +122,7 @@ final class TracedTwin {
             return List.of();
         }
         return stall.steps().stream()
-                .map(op -> new RecordedRun.LaterStep(op, stepUnchecked(op, CallTracer.Level.DETAILS)))
+                .map(op -> new RecordedRun.ProgressCheckStep(op, stepImplementationOnly(op, CallTracer.Level.DETAILS)))
                 .toList();
     }
 
@@ -142,7 +142,7 @@ final class TracedTwin {
     }
 
     /** Runs code that calls the design. Returns null if it throws, so that the failure's report can still be made. */
-    <T extends Object> @Nullable T unlessItThrows(Supplier<T> code) {
+    <T extends Object> @Nullable T getOrNullIfThrown(Supplier<T> code) {
         // If the design loops for ever, the hang detector makes it throw. The limit depends on the machine's size.
         HangDetector.resetBudget(geometry);
         try {

@@ -103,7 +103,7 @@ final class CexPageSteps {
      */
     private void addStepsOfProgressCheck() {
         int first = steps.size();
-        for (RecordedRun.LaterStep step : recording.progressCheckSteps()) {
+        for (RecordedRun.ProgressCheckStep step : recording.progressCheckSteps()) {
             List<HookRow> hooks = hookRows(step.calls(), /* fails= */ false);
             steps.add(new ListedStep(step.op(), /* fails= */ false, /* areHooksRecorded= */ true, hooks));
         }
@@ -124,7 +124,7 @@ final class CexPageSteps {
     private ListedStep addStepOfRun(Op op, boolean fails) {
         int number = steps.size() + 1;
         // For a step between two recorded states, the calls are known even without an entry: it has made none.
-        boolean isBetweenRecordedStates = number > recording.firstStep() && number <= recording.lastStep();
+        boolean isBetweenRecordedStates = number > recording.firstRecordedStep() && number <= recording.lastStep();
         boolean areHooksRecorded = isBetweenRecordedStates || recording.calls().containsKey(number);
         TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
         ListedStep listed = new ListedStep(op, fails, areHooksRecorded, hookRows(calls, fails));

@@ -58,12 +58,12 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 .map(object -> timeline(object, recording))
                 .toList();
         boolean isReadable = recording.snapshotAfter(recording.lastStep()).impl() != null;
-        return new StateData(recording.firstStep(), recording.lastStep(), isReadable, timelines, leftOut);
+        return new StateData(recording.firstRecordedStep(), recording.lastStep(), isReadable, timelines, leftOut);
     }
 
     private static Timeline timeline(ObjectTimeline object, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
-        values.put(recording.firstStep(), jsonValues(object.changes().get(0).before()));
+        values.put(recording.firstRecordedStep(), jsonValues(object.changes().get(0).before()));
         object.changes().forEach(change -> values.put(change.step(), jsonValues(change.after())));
         return new Timeline(
                 object.name(),
