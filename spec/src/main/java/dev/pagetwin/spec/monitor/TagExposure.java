@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -30,13 +31,13 @@ final class TagExposure {
     private final MmuChecks checks;
 
     /** For each frame that got new data, the event that wrote it. Kept until the frame gets tags or is exposed. */
-    private final Map<Long, Filled> newData = new HashMap<>();
+    private final Map<Long, Filled> dataWithoutTags = new HashMap<>();
 
     /**
      * For each frame that has new tags and is not exposed yet, the event that wrote the tags. The tags may come before
      * the data: hugetlb copies all tags of a folio before most of its data.
      */
-    private final Map<Long, TagsFilled> newTags = new HashMap<>();
+    private final Map<Long, TagsFilled> unexposedTags = new HashMap<>();
 
     /** For each frame, the store that gave access to its tags. */
     private final Map<Long, Stored> exposed = new HashMap<>();
@@ -53,13 +54,11 @@ final class TagExposure {
 
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
-            store(store);
+            applyStore(store);
         } else if (event instanceof Filled fill) {
-            newData.put(fill.frame(), fill);
-            rememberFrame(fill.thread(), fill.frame());
-            exposed.remove(fill.frame());
+            applyNewData(fill);
         } else if (event instanceof TagsFilled tags) {
-            fillTags(tags);
+            applyNewTags(tags);
         } else if (isBarrierForAllCpus(event)) {
             awaitingBarrier = new HashSet<>();
         } else if (event instanceof Returned returned) {
@@ -72,37 +71,26 @@ final class TagExposure {
         return event instanceof MmuEvent.Ordered || (event instanceof MmuEvent.Barrier dsb && !dsb.local());
     }
 
-    private void fillTags(TagsFilled tags) {
-        newTags.put(tags.frame(), tags);
+    private void applyNewData(Filled fill) {
+        dataWithoutTags.put(fill.frame(), fill);
+        rememberFrame(fill.thread(), fill.frame());
+        exposed.remove(fill.frame());
+    }
+
+    private void applyNewTags(TagsFilled tags) {
+        unexposedTags.put(tags.frame(), tags);
         awaitingBarrier.add(tags.frame());
         rememberFrame(tags.thread(), tags.frame());
-        newData.remove(tags.frame());
-        // If this thread has already exposed the frame, then it initialises the tags too late.
-        Stored earlierStore = exposed.remove(tags.frame());
-        if (earlierStore != null
-                && tags.wholePage()
-                && earlierStore.thread() == tags.thread()
-                && !isExemptZeroPage(earlierStore.now())) {
-            checks.add(breach(MmuRule.TAGS_BEFORE_MAPPING, earlierStore, tags));
+        dataWithoutTags.remove(tags.frame());
+        Stored exposingStore = exposed.remove(tags.frame());
+        if (exposingStore != null && isInitialisedTooLate(tags, exposingStore)) {
+            checks.add(breach(MmuRule.TAGS_BEFORE_MAPPING, exposingStore, tags));
         }
     }
 
-    /**
-     * Removes the events of a thread from the maps. If another thread has filled or exposed the same frame since, its
-     * event stays.
-     */
-    private void forgetThread(long thread) {
-        for (Long frame : framesByThread.getOrDefault(thread, Set.of())) {
-            // computeIfPresent removes the entry if the function returns null.
-            newData.computeIfPresent(frame, (unused, fill) -> fill.thread() == thread ? null : fill);
-            newTags.computeIfPresent(frame, (unused, tags) -> tags.thread() == thread ? null : tags);
-            exposed.computeIfPresent(frame, (unused, store) -> store.thread() == thread ? null : store);
-        }
-        framesByThread.remove(thread);
-    }
-
-    private void rememberFrame(long thread, long frame) {
-        framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
+    /** Whether a thread writes all tags of a frame that it has already exposed. */
+    private boolean isInitialisedTooLate(TagsFilled tags, Stored exposingStore) {
+        return tags.wholePage() && exposingStore.thread() == tags.thread() && !isExemptZeroPage(exposingStore.now());
     }
 
     /**
@@ -113,7 +101,7 @@ final class TagExposure {
         return pte != null && pte.special() && !pte.writable() && checks.tryExempt(Exemption.ZERO_PAGE);
     }
 
-    private void store(Stored store) {
+    private void applyStore(Stored store) {
         Descriptor was = store.was(); // the old entry, or null if it was invalid
         Descriptor now = store.now(); // the new entry, or null if it is invalid
         boolean wasExposing = was != null && was.exposesTags();
@@ -129,20 +117,15 @@ final class TagExposure {
         }
         if (now != null && isExposing) {
             for (long i = 0; i < store.entry().pages(); i++) {
-                expose(now.frame() + i, store);
+                checkAndExpose(now.frame() + i, store);
             }
         }
     }
 
-    /** Returns a violation, with the store that exposed the frame and the event that wrote its data or tags. */
-    private static Breach breach(MmuRule rule, Stored store, @Nullable MmuEvent write) {
-        return new Breach(rule, store, /* shortfall= */ null, /* flush= */ null, write);
-    }
-
     /** Checks both rules for one frame whose tags the store exposes. */
-    private void expose(long frame, Stored store) {
-        Filled fill = newData.remove(frame);
-        TagsFilled tags = newTags.remove(frame);
+    private void checkAndExpose(long frame, Stored store) {
+        Filled fill = dataWithoutTags.remove(frame);
+        TagsFilled tags = unexposedTags.remove(frame);
         boolean hasNewData = fill != null && fill.thread() == store.thread();
         boolean hasNewTags = tags != null && tags.thread() == store.thread();
         checks.countReached(MmuRule.TAGS_BEFORE_MAPPING); // for coverage: the rule applies here
@@ -157,5 +140,35 @@ final class TagExposure {
         }
         exposed.put(frame, store);
         rememberFrame(store.thread(), frame);
+    }
+
+    /**
+     * Removes the events of a thread from the maps. If another thread has filled or exposed the same frame since, its
+     * event stays.
+     */
+    private void forgetThread(long thread) {
+        for (Long frame : framesByThread.getOrDefault(thread, Set.of())) {
+            removeIfFromThread(dataWithoutTags, frame, thread, Filled::thread);
+            removeIfFromThread(unexposedTags, frame, thread, TagsFilled::thread);
+            removeIfFromThread(exposed, frame, thread, Stored::thread);
+        }
+        framesByThread.remove(thread);
+    }
+
+    private static <E extends MmuEvent> void removeIfFromThread(
+            Map<Long, E> events, Long frame, long thread, ToLongFunction<E> threadOf) {
+        E event = events.get(frame);
+        if (event != null && threadOf.applyAsLong(event) == thread) {
+            events.remove(frame);
+        }
+    }
+
+    private void rememberFrame(long thread, long frame) {
+        framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
+    }
+
+    /** Returns a violation, with the store that exposed the frame and the event that wrote its data or tags. */
+    private static Breach breach(MmuRule rule, Stored store, @Nullable MmuEvent write) {
+        return new Breach(rule, store, /* shortfall= */ null, /* flush= */ null, write);
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
@@ -9,24 +10,24 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * Checks that a step of the model flushes the TLB where it must. Each check is a {@link Monitor}: a rule about the
  * {@code events} of one step, here the PTEs that the step has written and the ranges that it has flushed.
  *
- * <p>For the rules about stale TLB entries, {@link ModelTlbs} finds the violations ({@link Breach}). The monitor then
- * calls {@code checks.expect(holds, address)} for every PTE to which the rule applies, and not just for the violations,
- * so that the coverage report shows how often the rule was tested. A <em>contpte block</em> is an aligned group of
- * {@code contPtes} PTEs that a TLB may hold as one entry.
+ * <p>For the rules about stale TLB entries, {@link ModelTlbs} does the real work. It converts each {@code PteWritten}
+ * to an {@link MmuEvent}, and finds the violations ({@link Breach}) among those. The monitor then calls
+ * {@code checks.expect(holds, address)} for every PTE to which the rule applies, and not just for the violations, so
+ * that the coverage report shows how often the rule was tested.
  */
 final class TlbMonitors {
     /** Before a PTE maps another page, or a mapping of another size, the old PTE is cleared and flushed. */
-    static final Monitor BREAK_BEFORE_MAKE = forNewPtes(MmuRule.BREAK_BEFORE_MAKE, unused -> true);
+    static final Monitor BREAK_BEFORE_MAKE =
+            new Monitor(MmuRule.BREAK_BEFORE_MAKE, TlbMonitors::checkBreakBeforeMake);
 
     /** A contpte block that was cleared is flushed before it is set with other permissions. */
     static final Monitor BLOCK_FLUSHED_BEFORE_SET =
-            forNewPtes(MmuRule.BLOCK_FLUSHED_BEFORE_SET, Translation::contiguous);
+            new Monitor(MmuRule.BLOCK_FLUSHED_BEFORE_SET, TlbMonitors::checkBlockFlushedBeforeSet);
 
     /** A writable PTE that software has made dirty lets hardware write without a fault. */
     static final Monitor DIRTY_FOR_HARDWARE =
@@ -39,12 +40,7 @@ final class TlbMonitors {
     static final Monitor NO_STALE_TRANSLATION =
             new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);
 
-    /**
-     * To <em>age</em> a PTE is to clear its access flag, which makes it <em>old</em>. An access that hits the TLB does
-     * not set the flag again, so an aged PTE must be flushed. The model ages PTEs only in {@code folio_referenced},
-     * {@code MADV_COLD} and {@code MADV_FREE}, and on arm64 all three flush. The PTEs of a contpte block share the
-     * flag, so a flush of any of them is enough.
-     */
+    /** A PTE whose access flag is cleared is flushed afterwards. */
     static final Monitor AGED_PTE_IS_FLUSHED = new Monitor(
             "AgedPteIsFlushed",
             "A step that makes a valid PTE old flushes it afterwards.",
@@ -52,17 +48,59 @@ final class TlbMonitors {
                     "the comment in __ptep_clear_flush_young()",
                     "accesses to {0} leave its PTE old, so reclaim may evict a page in use"),
             KernelCheck.none("MGLRU, DAMON and idle page tracking omit this flush on purpose"),
-            TlbMonitors::checkAgedPtesAreFlushed);
+            AgedPtes::checkAreFlushed);
 
     private TlbMonitors() {}
+
+    private static void checkBreakBeforeMake(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+        checkSetAfterFlush(MmuRule.BREAK_BEFORE_MAKE, /* onlyContpte= */ false, before.bounds(), events, checks);
+    }
+
+    private static void checkBlockFlushedBeforeSet(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+        checkSetAfterFlush(MmuRule.BLOCK_FLUSHED_BEFORE_SET, /* onlyContpte= */ true, before.bounds(), events, checks);
+    }
+
+    /**
+     * Checks a rule that is broken by installing a valid PTE before the old one is flushed.
+     *
+     * @param onlyContpte whether the rule applies only to new PTEs that have {@code PTE_CONT}
+     */
+    private static void checkSetAfterFlush(
+            MmuRule rule, boolean onlyContpte, Bounds bounds, List<HardwareEvent> events, Checks checks) {
+        List<Breach> breaches = null; // computed on first use, since most steps install no such PTE
+        for (HardwareEvent event : events) {
+            if (event instanceof PteWritten written && installsValidPte(written, onlyContpte)) {
+                if (breaches == null) {
+                    breaches = ModelTlbs.breaches(rule, events, bounds);
+                }
+                checks.expect(!cameTooEarly(written, bounds.contPtes(), breaches), written.va());
+            }
+        }
+    }
+
+    private static boolean installsValidPte(PteWritten written, boolean onlyContpte) {
+        Translation now = written.now();
+        return now != null && (!onlyContpte || now.contiguous());
+    }
+
+    /** Whether one of the violations says that this write came before the old entry was flushed. */
+    private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
+        for (Breach breach : breaches) {
+            MmuEvent tooEarly = breach.other();
+            if (Objects.equals(ModelTlbs.stored(written, contPtes), tooEarly)) {
+                return true;
+            }
+        }
+        return false;
+    }
 
     private static void checkDirtyForHardware(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written) {
                 Translation now = written.now();
                 if (now != null && now.writable() && now.dirty()) {
-                    // writable() is the permission in software, and writes() the one that hardware sees.
-                    checks.expect(now.writes(), written.va());
+                    boolean hardwareMayWrite = now.writes();
+                    checks.expect(hardwareMayWrite, written.va());
                 }
             }
         }
@@ -90,84 +128,5 @@ final class TlbMonitors {
             }
         }
         return false;
-    }
-
-    private static void checkAgedPtesAreFlushed(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
-        int contPtes = before.bounds().contPtes();
-        for (int i = 0; i < events.size(); i++) {
-            if (events.get(i) instanceof PteWritten written) {
-                List<HardwareEvent> rest = events.subList(i, events.size());
-                if (agesEntry(written, rest)) {
-                    checks.expect(flushesBlockOf(written, contPtes, rest), written.va());
-                }
-            }
-        }
-    }
-
-    /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
-    private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
-        // Round down to the first page of the block.
-        int blockStart = written.va().index() / contPtes * contPtes;
-        return events.stream()
-                .anyMatch(event -> event instanceof HardwareEvent.Flushed flush
-                        && flush.agents().contains(Agent.OTHER_CPU)
-                        && flush.overlaps(written.mm(), blockStart, contPtes));
-    }
-
-    /** Whether one of the violations says that this write came before the old entry was flushed. */
-    private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
-        for (Breach breach : breaches) {
-            // other() is the event that came too early, in the form that ModelTlbs gives to the model's writes.
-            if (Objects.equals(ModelTlbs.stored(written, contPtes), breach.other())) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
-     * Whether the write makes a young PTE old. The step may clear the PTE first and set it later, so this looks for the
-     * next valid value of the PTE in {@code rest}, the events from this write on.
-     */
-    private static boolean agesEntry(PteWritten write, List<HardwareEvent> rest) {
-        Translation was = write.was();
-        if (was == null || !was.young()) {
-            return false;
-        }
-        for (HardwareEvent event : rest) {
-            if (event instanceof PteWritten next
-                    && next.va().equals(write.va())
-                    && next.mm().equals(write.mm())) {
-                Translation now = next.now();
-                if (now != null) {
-                    return !now.young();
-                }
-            }
-        }
-        return false;
-    }
-
-    /**
-     * Returns the monitor of a rule that is broken by installing a PTE before an earlier one is flushed.
-     *
-     * @param applies selects the new PTEs that the rule is about
-     */
-    private static Monitor forNewPtes(MmuRule rule, Predicate<Translation> applies) {
-        return new Monitor(rule, (before, events, checks) -> {
-            int contPtes = before.bounds().contPtes();
-            // Computed on first use, since most steps install no such PTE.
-            List<Breach> breaches = null;
-            for (HardwareEvent event : events) {
-                if (event instanceof PteWritten written) {
-                    Translation now = written.now();
-                    if (now != null && applies.test(now)) {
-                        if (breaches == null) {
-                            breaches = ModelTlbs.breaches(rule, events, before.bounds());
-                        }
-                        checks.expect(!cameTooEarly(written, contPtes, breaches), written.va());
-                    }
-                }
-            }
-        });
     }
 }

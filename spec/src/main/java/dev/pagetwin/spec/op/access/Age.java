@@ -59,17 +59,18 @@ public final class Age {
             if (rejection != null) {
                 return rejection;
             }
-            // The same goes for every PTE of the folio, and none may be mlocked. The first rejection is kept.
+            // The same goes for every PTE of the folio, and none may be mlocked.
             for (Va other :
                     AccessFlags.ptesOfFolio(m, mm, m.mm(mm).presentAt(va).page())) {
-                if (rejection == null) {
-                    rejection = Guards.canUnmapPte(m, mm, other);
-                }
+                rejection = Guards.canUnmapPte(m, mm, other);
                 if (rejection == null) {
                     rejection = Guards.requireNoMlock(m, mm, other, /* len= */ 1);
                 }
+                if (rejection != null) {
+                    return rejection;
+                }
             }
-            return rejection;
+            return null;
         }
 
         @Override

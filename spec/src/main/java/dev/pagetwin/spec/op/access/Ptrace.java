@@ -43,14 +43,13 @@ public final class Ptrace {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = canReachPage(m, mm, va);
             if (rejection == null) {
-                rejection = inTaggedVma(m, mm, va);
+                rejection = requireTaggedVma(m, mm, va);
             }
             if (rejection != null) {
                 return rejection;
             }
-            Pte.Present entry = m.mm(mm).present(va);
-            // The page needs tag storage: RAM that is reserved for its tags. Null here means the zero page, which
-            // needs none.
+            Pte.Present entry = m.mm(mm).present(va); // null for the zero page
+            // A page needs tag storage: RAM that is reserved for its tags. The zero page needs none.
             return entry == null || m.hasStorage(entry.page()) ? null : NO_STORAGE;
         }
 
@@ -78,7 +77,7 @@ public final class Ptrace {
             }
             Pte.Mapped entry = m.mm(mm).mapped(va);
             boolean writable = entry != null && entry.prot().writable();
-            return writable ? inTaggedVma(m, mm, va) : NOT_ACCESSIBLE;
+            return writable ? requireTaggedVma(m, mm, va) : NOT_ACCESSIBLE;
         }
 
         @Override
@@ -129,7 +128,7 @@ public final class Ptrace {
         return m.mm(mm).mapped(va) == null ? NOT_PRESENT : null;
     }
 
-    private static @Nullable Rejection inTaggedVma(Machine m, MmId mm, Va va) {
+    private static @Nullable Rejection requireTaggedVma(Machine m, MmId mm, Va va) {
         return m.mm(mm).vmas().at(va).mte() ? null : NOT_TAGGED;
     }
 }

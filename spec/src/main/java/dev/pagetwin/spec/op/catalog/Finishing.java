@@ -35,18 +35,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * endless retry, and the check would then miss that bug.
  */
 public final class Finishing {
+    /** Steps that complete nothing themselves, but that swapoff needs to empty its device. */
+    private static final Set<Class<? extends Op>> NEEDED_BY_SWAPOFF =
+            Set.of(Readahead.class, Unuse.class, Shmem.Unuse.class);
+
     /**
-     * Steps that complete nothing themselves, but that other work needs. Swapoff needs the first three to empty its
-     * device. The last three serve a <em>reservation of tag storage</em>: a fault that needs a block of RAM for a
-     * page's tags, and must first migrate other data out of that block.
+     * Steps that complete nothing themselves, but that a <em>reservation of tag storage</em> needs. That is a fault
+     * which wants a block of RAM for a page's tags, and must first migrate other data out of that block.
      */
-    private static final Set<Class<? extends Op>> SUPPORTING_STEPS = Set.of(
-            Readahead.class,
-            Unuse.class,
-            Shmem.Unuse.class,
-            Migrate.Isolate.class,
-            Migrate.Unmap.class,
-            Migrate.Copy.class);
+    private static final Set<Class<? extends Op>> NEEDED_BY_RESERVATION =
+            Set.of(Migrate.Isolate.class, Migrate.Unmap.class, Migrate.Copy.class);
 
     private Finishing() {}
 
@@ -54,8 +52,8 @@ public final class Finishing {
     public static List<Op> steps(Bounds bounds) {
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            if (continuesWork(kind)) {
-                steps.addAll(kind.all(bounds, (arg, value) -> !isInjected(value)));
+            if (isFinishingKind(kind)) {
+                steps.addAll(kind.all(bounds, (arg, value) -> !injectsFailure(value)));
             }
         }
         return steps;
@@ -64,25 +62,28 @@ public final class Finishing {
     /** Whether the operation is one of the {@link #steps}. */
     public static boolean isStep(Op op) {
         OpKind kind = Ops.kindOf(op);
-        return continuesWork(kind) && kind.args().stream().noneMatch(arg -> isInjected(arg.of(op)));
+        return isFinishingKind(kind) && kind.args().stream().noneMatch(arg -> injectsFailure(arg.of(op)));
     }
 
-    /**
-     * Whether steps of this kind are finishing steps. They must be steps of the kernel, not of the program. They must
-     * also end some work, or continue a call in progress, or be one of the {@link #SUPPORTING_STEPS}.
-     */
-    private static boolean continuesWork(OpKind kind) {
+    /** Whether steps of this kind are the kernel's own, and help to complete work that has been started. */
+    private static boolean isFinishingKind(OpKind kind) {
         if (kind.actor() != Actor.KERNEL) {
             return false;
         }
-        // Only a step that continues a call can be rejected because there is no such call.
-        return kind.ends() != Ends.NOTHING
-                || kind.rejections().contains(Rejection.NO_SUCH_CALL)
-                || SUPPORTING_STEPS.contains(kind.type());
+        boolean mayEndWork = kind.ends() != Ends.NOTHING;
+        return mayEndWork
+                || continuesCall(kind)
+                || NEEDED_BY_SWAPOFF.contains(kind.type())
+                || NEEDED_BY_RESERVATION.contains(kind.type());
+    }
+
+    /** Only a step that continues a call in progress can be rejected because there is no such call. */
+    private static boolean continuesCall(OpKind kind) {
+        return kind.rejections().contains(Rejection.NO_SUCH_CALL);
     }
 
     /** Whether this argument of a step injects a failure: a failed allocation, or a signal. */
-    private static boolean isInjected(@Nullable Object argument) {
+    private static boolean injectsFailure(@Nullable Object argument) {
         return (argument instanceof Op.Alloc alloc && alloc.injects())
                 || argument == Storage.Why.SIGNAL
                 || argument == Storage.Why.NOMEM;
@@ -100,19 +101,25 @@ public final class Finishing {
             return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
         }
         if (step instanceof Migrate.Isolate isolate) {
-            // Migration counts only if it empties the block that the reservation in progress needs next.
-            Call.Reserving reservation = m.claim(); // null if no reservation is in progress
-            return reservation != null && Objects.equals(reservation.next(), m.blockAround(isolate.page()));
+            return isInBlockToReserve(m, isolate.page());
         }
         if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
-            boolean isReserving = m.claim() != null;
-            return isReserving;
+            return m.claim() != null;
         }
-        // Swapoff gives up by being interrupted. In the other two steps, a null page stands for a failed allocation.
-        boolean givesUp = step instanceof Swapoff.Interrupt
+        return !givesUp(step) || isOutOfMemory(m);
+    }
+
+    /** Whether a reservation is in progress, and the page lies in the block of tag storage that it needs next. */
+    private static boolean isInBlockToReserve(Machine m, Pfn page) {
+        Call.Reserving reservation = m.claim();
+        return reservation != null && Objects.equals(reservation.next(), m.blockAround(page));
+    }
+
+    /** Swapoff gives up by being interrupted. In the other two steps, a null page stands for a failed allocation. */
+    private static boolean givesUp(Op step) {
+        return step instanceof Swapoff.Interrupt
                 || (step instanceof SwapIn.Read read && read.page() == null)
                 || (step instanceof ForkCopy copy && copy.page() == null);
-        return !givesUp || isOutOfMemory(m);
     }
 
     /** Whether no frame is free that could hold a page with memory tags. */

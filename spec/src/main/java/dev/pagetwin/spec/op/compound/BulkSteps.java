@@ -42,36 +42,36 @@ class BulkSteps {
     }
 
     /** Applies the operation to the current state, and returns whether it has succeeded. */
-    final boolean take(Op op) {
+    final boolean tryStep(Op op) {
         last = op.apply(machine());
         return last.result().equals(Result.OK);
     }
 
     Outcome fork(Bulk.Fork call) {
-        return complete(call.mm(), new Fork(call.mm(), call.child()));
+        return runToEnd(call.mm(), new Fork(call.mm(), call.child()));
     }
 
     Outcome exit(Bulk.Exit call) {
-        return complete(call.mm(), new Exit(call.mm()));
+        return runToEnd(call.mm(), new Exit(call.mm()));
     }
 
     Outcome munmap(Bulk.Munmap call) {
-        return complete(call.mm(), new Munmap(call.mm(), call.va(), call.len()));
+        return runToEnd(call.mm(), new Munmap(call.mm(), call.va(), call.len()));
     }
 
     Outcome mprotect(Bulk.Mprotect call) {
-        return complete(call.mm(), new Mprotect(call.mm(), call.va(), call.len(), call.prot(), call.mte()));
+        return runToEnd(call.mm(), new Mprotect(call.mm(), call.va(), call.len(), call.prot(), call.mte()));
     }
 
     Outcome mremap(Bulk.Mremap call) {
-        return complete(call.mm(), new Mremap(call.mm(), call.va(), call.len(), call.size(), call.to()));
+        return runToEnd(call.mm(), new Mremap(call.mm(), call.va(), call.len(), call.size(), call.to()));
     }
 
     /** Applies the operation that begins a system call, and continues the call until it ends or an operation fails. */
-    private Outcome complete(MmId mm, Op first) {
+    private Outcome runToEnd(MmId mm, Op first) {
         Op op = first;
         // call() is the system call that the process has in progress, or null.
-        while (take(op) && machine().alive(mm) && machine().mm(mm).call() != null) {
+        while (tryStep(op) && machine().alive(mm) && machine().mm(mm).call() != null) {
             op = nextStep(mm);
         }
         return last;
@@ -99,8 +99,8 @@ class BulkSteps {
     Outcome populate(Bulk.Populate call) {
         for (int i = 0; i < call.len(); i++) {
             Va va = call.va().plus(i);
-            if (!take(new Fault(call.mm(), va, /* write= */ true, call.page().plus(i)))
-                    || !take(new Store(call.mm(), va, call.data()))) {
+            if (!tryStep(new Fault(call.mm(), va, /* write= */ true, call.page().plus(i)))
+                    || !tryStep(new Store(call.mm(), va, call.data()))) {
                 break;
             }
         }
@@ -116,7 +116,7 @@ class BulkSteps {
         MmId mm = call.mm();
         for (int i = 0; i < call.len(); i++) {
             Va va = call.va().plus(i);
-            if (!take(new Stg(mm, va, /* granule= */ 0, /* tag= */ 0))) {
+            if (!tryStep(new Stg(mm, va, /* granule= */ 0, /* tag= */ 0))) {
                 break;
             }
             Machine m = machine();

@@ -12,36 +12,37 @@ import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.op.swap.Unuse;
-import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs a swap-out or swap-in of a range, or a whole swapoff (the {@link Bulk} calls that swap), as a sequence of the
- * model's ordinary operations. The inherited {@code take(op)} applies one operation, and returns whether it has
- * succeeded. {@code machine()} is the state reached so far, and {@code outcome()} adds the last operation's result.
- * {@code Alloc.OK} lets an operation's allocations succeed.
+ * model's ordinary operations. The inherited {@code tryStep(op)} applies one operation, and returns whether it has
+ * succeeded. A rejected operation changes nothing. {@code machine()} is the state reached so far, and {@code outcome()}
+ * adds the last operation's result. {@code Alloc.OK} lets an operation's allocations succeed.
  *
  * <p>Each call names a first slot or frame. From there, free slots or frames are taken in ascending order. The search
  * never goes back, so a lower slot or frame that is freed meanwhile is not used again.
  */
 final class BulkSwap extends BulkSteps {
-    /** The index of the next slot or frame to try. */
-    private int cursor;
+    /** The index at which the search for a free slot goes on. */
+    private int slotCursor;
+    /** The index at which the search for a free frame goes on. */
+    private int frameCursor;
 
     BulkSwap(Machine start) {
         super(start);
     }
 
     Outcome swapOut(Bulk.SwapOut call) {
-        cursor = call.slot().index();
+        slotCursor = call.slot().index();
         for (int i = 0; i < call.len(); i++) {
             Va va = call.va().plus(i);
             if (pte(call.mm(), va) instanceof Pte.Present entry
@@ -57,50 +58,45 @@ final class BulkSwap extends BulkSteps {
         boolean inSwapCache = machine().folio(page).cached();
         // AddToSwap gives the page a slot, and isolates it too.
         Op isolate = inSwapCache ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, nextFreeSlot());
-        if (!take(isolate)) {
+        if (!tryStep(isolate)) {
             return;
         }
         if (unmapAndWrite(mm, va, page)) {
-            take(new Reclaim.Drop(page, /* busy= */ false));
+            tryStep(new Reclaim.Drop(page, /* busy= */ false));
         } else {
-            take(new Reclaim.Putback(page));
+            tryStep(new Reclaim.Putback(page));
         }
     }
 
     /** Unmaps the page and writes it if it is dirty. Returns whether reclaim may now drop the page. */
     private boolean unmapAndWrite(MmId mm, Va va, Pfn page) {
-        boolean unmapped = take(new Reclaim.Unmap(mm, va, /* dup= */ Op.Alloc.OK, /* tagalloc= */ Op.Alloc.OK));
+        boolean unmapped = tryStep(new Reclaim.Unmap(mm, va, /* dup= */ Op.Alloc.OK, /* tagalloc= */ Op.Alloc.OK));
         if (!unmapped || machine().mappings(page) > 0) {
             return false;
         }
         if (!machine().folio(page).dirty()) {
             return true;
         }
-        boolean written = take(new Reclaim.Writeback(page, Op.Alloc.OK));
+        boolean written = tryStep(new Reclaim.Writeback(page, Op.Alloc.OK));
         if (!written || machine().free(page)) {
             return false;
         }
-        // Only a write to an asynchronous device has a separate end. Otherwise EndWriteback is rejected.
-        boolean wasAsynchronous = take(new Reclaim.EndWriteback(page));
+        // A synchronous write has ended already, so EndWriteback is rejected for it.
+        boolean wasAsynchronous = tryStep(new Reclaim.EndWriteback(page));
         if (!wasAsynchronous) {
             return true; // the page is still locked and isolated
         }
         // An asynchronous write has unlocked the page, so it must be isolated again.
-        return take(new Reclaim.Isolate(page));
+        return tryStep(new Reclaim.Isolate(page));
     }
 
     Outcome swapIn(Bulk.SwapIn call) {
         MmId mm = call.mm();
-        cursor = call.page().index();
+        frameCursor = call.page().index();
         for (int i = 0; i < call.len(); i++) {
             Va va = call.va().plus(i);
             if (pte(mm, va) instanceof Pte.Swap entry) {
-                boolean inSwapCache = machine().cachedAt(entry.slot()) != null;
-                // A swap fault looks the slot up, reads the page unless it is in the swap cache, and maps it.
-                boolean mapped = take(new SwapIn.Lookup(mm, va))
-                        && (inSwapCache || take(new SwapIn.Read(mm, nextFreeFrame(), /* bypass= */ false)))
-                        && take(new SwapIn.Map(mm));
-                if (!mapped) {
+                if (!faultIn(mm, va, entry.slot())) {
                     return outcome();
                 }
                 freeSlotIfUnused(entry.slot());
@@ -109,41 +105,62 @@ final class BulkSwap extends BulkSteps {
         return Outcome.ok(machine());
     }
 
+    /** A swap fault looks the slot up, reads the page unless it is cached, and maps it. Returns true on success. */
+    private boolean faultIn(MmId mm, Va va, SlotId slot) {
+        boolean inSwapCache = machine().cachedAt(slot) != null;
+        if (!tryStep(new SwapIn.Lookup(mm, va))) {
+            return false;
+        }
+        if (!inSwapCache && !tryStep(new SwapIn.Read(mm, nextFreeFrame(), /* bypass= */ false))) {
+            return false;
+        }
+        return tryStep(new SwapIn.Map(mm));
+    }
+
     Outcome swapoff(Bulk.Swapoff call) {
-        if (!take(new Swapoff(call.device()))) {
+        if (!tryStep(new Swapoff(call.device()))) {
             return outcome();
         }
+        frameCursor = call.page().index();
+        unusePrivatePages(call.device());
+        unuseShmemPages(call.device());
+        machine().bounds().slotsOf(call.device()).forEach(this::freeSlotIfUnused);
+        tryStep(new Swapoff.Finish(call.device()));
+        return outcome();
+    }
+
+    /** Swaps in each page of a process that is on the device. */
+    private void unusePrivatePages(SwapDeviceId device) {
         Bounds bounds = machine().bounds();
-        cursor = call.page().index();
-        // First swap in the processes' private pages.
         for (MmId mm : machine().mms().keys()) {
             for (Va va : bounds.vaIds()) {
                 if (pte(mm, va) instanceof Pte.Swap entry
-                        && bounds.swapDeviceOf(entry.slot()).equals(call.device())) {
+                        && bounds.swapDeviceOf(entry.slot()).equals(device)) {
                     readIntoSwapCache(entry.slot());
-                    take(new Unuse(mm, va));
+                    tryStep(new Unuse(mm, va));
                     freeSlotIfUnused(entry.slot());
                 }
             }
         }
-        // Then swap in the pages of the model's one shmem file.
+    }
+
+    /** Swaps in each page of the model's one shmem file that is on the device. */
+    private void unuseShmemPages(SwapDeviceId device) {
+        Bounds bounds = machine().bounds();
         for (Offset offset : bounds.offsetIds()) {
             SlotId slot = machine().file().swapped(offset);
-            if (slot != null && bounds.swapDeviceOf(slot).equals(call.device())) {
+            if (slot != null && bounds.swapDeviceOf(slot).equals(device)) {
                 readIntoSwapCache(slot);
-                take(new Shmem.Unuse(offset));
+                tryStep(new Shmem.Unuse(offset));
             }
         }
-        bounds.slotsOf(call.device()).forEach(this::freeSlotIfUnused);
-        take(new Swapoff.Finish(call.device()));
-        return outcome();
     }
 
     /** Reads the slot's page into the swap cache, unless it is there already or no frame is free. */
     private void readIntoSwapCache(SlotId slot) {
         Pfn frame = machine().cachedAt(slot) == null ? nextFreeFrame() : null;
         if (frame != null) {
-            take(new Readahead(slot, frame));
+            tryStep(new Readahead(slot, frame));
         }
     }
 
@@ -151,7 +168,7 @@ final class BulkSwap extends BulkSteps {
     private void freeSlotIfUnused(SlotId slot) {
         Pfn cached = machine().cachedAt(slot);
         if (cached != null && machine().users(slot) == 0) {
-            take(new FreeSwap(cached));
+            tryStep(new FreeSwap(cached));
         }
     }
 
@@ -159,20 +176,22 @@ final class BulkSwap extends BulkSteps {
         return machine().alive(mm) ? machine().mm(mm).ptes().get(va) : null;
     }
 
+    /** Returns null if no free frame is left. */
     private @Nullable Pfn nextFreeFrame() {
-        return nextFree(machine().bounds().pfns(), machine()::free);
-    }
-
-    private @Nullable SlotId nextFreeSlot() {
-        return nextFree(
-                machine().bounds().slotIds(), slot -> machine().slot(slot).state() == SlotState.FREE);
-    }
-
-    /** Advances the cursor to a free slot or frame, and returns that. Returns null if none is left. */
-    private <I extends Id> @Nullable I nextFree(List<I> ids, Predicate<I> isFree) {
-        while (cursor < ids.size() && !isFree.test(ids.get(cursor))) {
-            cursor++;
+        List<Pfn> frames = machine().bounds().pfns();
+        while (frameCursor < frames.size() && !machine().free(frames.get(frameCursor))) {
+            frameCursor++;
         }
-        return cursor < ids.size() ? ids.get(cursor) : null;
+        return frameCursor < frames.size() ? frames.get(frameCursor) : null;
+    }
+
+    /** Returns null if no free slot is left. */
+    private @Nullable SlotId nextFreeSlot() {
+        List<SlotId> slots = machine().bounds().slotIds();
+        while (slotCursor < slots.size()
+                && machine().slot(slots.get(slotCursor)).state() != SlotState.FREE) {
+            slotCursor++;
+        }
+        return slotCursor < slots.size() ? slots.get(slotCursor) : null;
     }
 }

@@ -24,39 +24,40 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the model. The access is a load or store, for which hardware updates the PTE, or a lockless read of the PTE by
  * GUP-fast. {@link Raced} attaches the race to a step.
  *
- * <p>{@code beforeWrite} and {@code number} give the moment of the race. For example, {@code store:A:v1:write2} is a
- * store to page v1 of process A, just before the step writes that page's PTE for the second time. With n for
- * {@code number}:
+ * <p>{@code beforeWrite} and {@code number} give the moment of the race, which files write as, for example,
+ * {@code write2} or {@code read2}:
  *
  * <ul>
- *   <li>A load or store happens just before the step's nth write of this PTE if {@code beforeWrite} is set, and
- *       otherwise just before the step's nth read of it.
- *   <li>With {@code beforeWrite}, the whole lockless read happens just before the step's nth write to any PTE of the
- *       contpte block.
- *   <li>Without {@code beforeWrite}, the roles are reversed: the whole step happens just before the lockless reader's
- *       nth read of a PTE.
+ *   <li>Load or store, {@code write2}: the access comes just before the step writes this PTE for the second time.
+ *   <li>Load or store, {@code read2}: the access comes just before the step reads this PTE for the second time.
+ *   <li>GUP-fast, {@code write2}: all of GUP-fast runs just before the step's second write to the PTE's contpte block.
+ *   <li>GUP-fast, {@code read2}: here GUP-fast is interrupted. The whole step runs before GUP's second PTE read.
  * </ul>
  *
- * <p>If there is no nth read or write, the step and the access run one after the other.
+ * <p>If that moment never comes, the step and the access run one after the other.
  *
  * @param va the address whose PTE the other CPU accesses
- * @param beforeWrite true to count writes, false to count reads. An atomic exchange counts as a write
+ * @param beforeWrite true for {@code write}, false for {@code read}. An atomic exchange counts as a write
  * @param number the read or write before which the race happens, counted from 1
  */
 public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
-    /**
-     * Whether the access can happen in this state. The process must be running, and the PTE must not be locked. PMD
-     * mappings have no races in the model. A load or store can race only on a CPU that sets the access and dirty flags
-     * in hardware. A lockless reader ({@code GUP}) can race on any CPU.
-     */
+    /** Whether the access can happen in this state. PMD mappings have no races in the model. */
     @Override
     public boolean isPossible(Machine m) {
-        return m.alive(mm)
-                && !m.beingForked(mm)
-                && !(m.mm(mm).call() instanceof Call.Zapping zap && zap.reason() == ZapReason.EXIT)
-                && !m.mm(mm).pmdMapped(va)
-                && !m.pteLocked(mm, va)
-                && (access == RacingAccess.GUP || m.bounds().profile().cpu().managesDirty());
+        return isProcessRunning(m) && !m.mm(mm).pmdMapped(va) && !m.pteLocked(mm, va) && canRaceOnCpu(m);
+    }
+
+    private boolean isProcessRunning(Machine m) {
+        if (!m.alive(mm) || m.beingForked(mm)) {
+            return false;
+        }
+        boolean isExiting = m.mm(mm).call() instanceof Call.Zapping zap && zap.reason() == ZapReason.EXIT;
+        return !isExiting;
+    }
+
+    /** A load or store can race only on a CPU that sets the access and dirty flags in hardware. */
+    private boolean canRaceOnCpu(Machine m) {
+        return access == RacingAccess.GUP || m.bounds().profile().cpu().managesDirty();
     }
 
     /** The same access at another moment. */
@@ -67,8 +68,8 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     /** The value of {@code race=} in a counterexample file, such as {@code store:A:v1:write2}. */
     @Override
     public String text() {
-        return access.name().toLowerCase(Locale.ROOT) + ":" + mm + ":" + va + ":" + (beforeWrite ? "write" : "read")
-                + number;
+        String moment = (beforeWrite ? "write" : "read") + number;
+        return access.name().toLowerCase(Locale.ROOT) + ":" + mm + ":" + va + ":" + moment;
     }
 
     /**
@@ -92,11 +93,13 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     public List<Outcome> outcomes(Machine before, boolean contiguous, Function<Machine, Outcome> step) {
         List<Outcome> outcomes = new ArrayList<>();
         if (isMapped(before)) {
-            outcomes.add(step.apply(accessed(before, contiguous)));
+            Outcome accessFirst = step.apply(accessed(before, contiguous));
+            outcomes.add(accessFirst);
         }
         Outcome stepAlone = step.apply(before);
         if (isMapped(stepAlone.machine())) {
-            outcomes.add(new Outcome(stepAlone.result(), accessed(stepAlone.machine(), contiguous)));
+            Outcome stepFirst = new Outcome(stepAlone.result(), accessed(stepAlone.machine(), contiguous));
+            outcomes.add(stepFirst);
         }
         return outcomes.isEmpty() ? List.of(stepAlone) : outcomes;
     }
@@ -114,17 +117,21 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     public Machine accessed(Machine m, boolean contiguous) {
         Pfn folio = m.head(m.mm(mm).presentAt(va).page());
         Machine out = m;
-        for (Va page : contiguous ? blockAround(m.bounds(), va) : List.of(va)) {
-            Pte.Present pte = m.mm(mm).present(page);
+        List<Va> addresses = contiguous ? blockAround(m.bounds(), va) : List.of(va);
+        for (Va address : addresses) {
+            Pte.Present pte = m.mm(mm).present(address);
             if (pte != null && m.head(pte.page()).equals(folio)) {
-                // The store rewrites the page's current data, so it only sets flags. Age.Touch models the load.
-                Op loadOrStore = access == RacingAccess.STORE
-                        ? new Store(mm, page, m.page(pte.page()).data())
-                        : new Age.Touch(mm, page);
-                out = loadOrStore.step(out).machine();
+                out = loadOrStore(m, address, pte.page()).step(out).machine();
             }
         }
         return out;
+    }
+
+    /** The access as an operation that only sets the PTE's flags: a store writes the data that the page has already. */
+    private Op loadOrStore(Machine m, Va address, Pfn page) {
+        return access == RacingAccess.STORE
+                ? new Store(mm, address, m.page(page).data())
+                : new Age.Touch(mm, address);
     }
 
     /**
@@ -141,11 +148,16 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
                 return true;
             }
         }
-        return allowed.alive(mm)
-                && actual.alive(mm)
-                && allowed.mm(mm).ptes().keys().stream()
-                        .anyMatch(page -> isDirty(allowed.mm(mm).ptes().get(page))
-                                && !isDirty(actual.mm(mm).ptes().get(page)));
+        if (!allowed.alive(mm) || !actual.alive(mm)) {
+            return false;
+        }
+        for (Va address : allowed.mm(mm).ptes().keys()) {
+            if (isDirty(allowed.mm(mm).ptes().get(address))
+                    && !isDirty(actual.mm(mm).ptes().get(address))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean isDirty(@Nullable Pte pte) {

@@ -113,9 +113,11 @@ public final class Cow {
             Copying call = m.call(mm, Copying.class);
             Machine out = m.withCall(mm, null); // the fault ends here
             Pte.Present entry = m.mm(mm).present(call.va());
-            if (entry == null || !entry.page().equals(call.from()) || entry.prot() != Prot.RO) {
-                // The PTE has changed during the copy. Drop the references on the copy and on the original.
-                return Outcome.failed(Errno.EAGAIN, Release.put(Release.put(out, call.to()), call.from()));
+            boolean pteHasChanged = entry == null || !entry.page().equals(call.from()) || entry.prot() != Prot.RO;
+            if (pteHasChanged) {
+                // Drop the references on the copy and on the original.
+                Machine copyFreed = Release.put(out, call.to());
+                return Outcome.failed(Errno.EAGAIN, Release.put(copyFreed, call.from()));
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
             // An unshare fault only wants a private copy, and maps it without write permission.

@@ -55,11 +55,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     public Outcome step(Machine m) {
         Mm parent = m.mm(mm);
         List<Va> vas = m.bounds().vaIds();
-        // inChild() is the VMA as the child inherits it, or null if it has MADV_DONTFORK.
-        Mm childMm = Mm.empty(vas).withVmas(IdMap.of(vas, va -> {
-            Vma vma = parent.vmas().get(va);
-            return vma == null ? null : vma.inChild();
-        }));
+        Mm childMm = Mm.empty(vas).withVmas(IdMap.of(vas, va -> inheritedVma(parent, va)));
         // The ghost is the model's record of the content that a process must read at each private address. The child
         // expects zeroes at first. CopyPte copies the parent's ghost together with each PTE.
         for (Va va : parent.ghost().keys()) {
@@ -67,48 +63,13 @@ public record Fork(MmId mm, MmId child) implements Op {
                 childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));
             }
         }
-        return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, /* from= */ 0));
+        return Outcome.ok(continueFrom(m.withMm(child, childMm), mm, child, /* from= */ 0));
     }
 
-    /** The PTE that both parent and child have after fork: read-only and without the exclusive bit. */
-    private static Pte sharedAfterFork(Pte pte) {
-        if (pte instanceof Pte.Present p) {
-            return p.withProt(p.prot().min(Prot.RO));
-        }
-        if (pte instanceof Pte.Migration e) {
-            return e.shared();
-        }
-        return pte instanceof Pte.Swap s ? s.shared() : pte;
-    }
-
-    /** Fails with ENOMEM and tears down the child. */
-    static Outcome abort(Machine m, MmId mm) {
-        MmId child = m.call(mm, Forking.class).child();
-        Machine ended = m.withCall(mm, null);
-        Machine childExiting = Zap.begin(ended, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT);
-        return Outcome.failed(Errno.ENOMEM, childExiting);
-    }
-
-    /** Advances the call past the PTE that it has just handled. */
-    static Machine proceed(Machine m, MmId mm, Forking call) {
-        return proceed(m, mm, call.child(), call.next().index() + 1);
-    }
-
-    /** Copies the parent's expected content (its ghost: what it must read at the address) to the child. */
-    static Machine copyExpectedContent(Machine m, MmId mm, MmId child, Va va) {
-        Content stored = m.mm(mm).ghost().at(va);
-        return m.withGhost(child, va, unused -> stored);
-    }
-
-    /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
-    private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
-        for (Va va : m.mm(mm).ptes().keys()) {
-            // copied() says whether fork copies the PTEs of this VMA at all.
-            if (va.index() >= from && m.mm(mm).vmas().at(va).forkCopiesPtes()) {
-                return m.withCall(mm, new Forking(child, va));
-            }
-        }
-        return m.withCall(mm, null);
+    /** The child's VMA at the address. Null if the parent has none, or one with {@code MADV_DONTFORK}. */
+    private static @Nullable Vma inheritedVma(Mm parent, Va va) {
+        Vma vma = parent.vmas().get(va);
+        return vma == null ? null : vma.inChild();
     }
 
     /**
@@ -148,38 +109,81 @@ public record Fork(MmId mm, MmId child) implements Op {
             }
             Va va = call.next();
             Pte pte = m.mm(mm).ptes().get(va);
-            // Reclaim has cleared the PTE since the call reached it.
-            if (pte == null) {
-                return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
+            if (pte == null) { // reclaim has cleared the PTE since the call reached it
+                return Outcome.ok(continueFrom(m, mm, call.child(), va.index() + 1));
             }
             if (pte instanceof Pte.Present p && Mapping.isExclusiveAndPinned(m, p.page())) {
                 // The page is pinned. It must be PMD-mapped, or the guard would have rejected the step. Only split the
                 // PMD here. Later ForkCopy steps then copy its pages.
                 return Outcome.ok(PmdMappings.split(m, mm, va));
             }
+            return Outcome.ok(copyPteOrPmd(m, call.child(), va));
+        }
+
+        /** The model stores a PMD mapping as one PTE for each page, plus a {@link Leaf} that marks them as one PMD. */
+        private Machine copyPteOrPmd(Machine m, MmId child, Va va) {
             Machine out = m;
-            // The model stores a PMD mapping as one PTE for each page. pagesAt returns all their addresses, or just va.
-            List<Va> pages = m.mm(mm).pagesAt(va);
-            for (Va page : pages) {
-                out = copyToChild(out, call.child(), page);
-                out = copyExpectedContent(out, mm, call.child(), page);
+            List<Va> addresses = m.mm(mm).pagesAt(va); // just va, unless it is PMD-mapped
+            for (Va address : addresses) {
+                out = shareWithChild(out, child, address);
+                out = copyExpectedContent(out, mm, child, address);
             }
-            // A Leaf marks those PTEs as one PMD mapping. The child needs that mark too.
             Leaf leaf = m.mm(mm).leaves().get(va);
             if (leaf != null) {
-                out = out.withMm(call.child(), out.mm(call.child()).withLeaf(va, leaf));
+                out = out.withMm(child, out.mm(child).withLeaf(va, leaf));
             }
-            return Outcome.ok(proceed(out, mm, call.child(), va.index() + pages.size()));
+            return continueFrom(out, mm, child, va.index() + addresses.size());
         }
 
         /** Gives parent and child the same shared PTE. */
-        private Machine copyToChild(Machine m, MmId child, Va va) {
+        private Machine shareWithChild(Machine m, MmId child, Va va) {
             Pte pte = m.mm(mm).ptes().at(va);
             Pte copy = sharedAfterFork(pte);
             Machine out = m.withPte(mm, va, copy).withPte(child, va, copy);
-            return pte instanceof Pte.Present p
-                    ? AccessFlags.markYoung(out, child, va).withExclusive(p.page(), false)
-                    : out;
+            if (pte instanceof Pte.Present present) {
+                return AccessFlags.markYoung(out, child, va).withExclusive(present.page(), false);
+            }
+            return out;
         }
+    }
+
+    /** The PTE that both parent and child have after fork: read-only and without the exclusive bit. */
+    private static Pte sharedAfterFork(Pte pte) {
+        if (pte instanceof Pte.Present p) {
+            return p.withProt(p.prot().min(Prot.RO));
+        }
+        if (pte instanceof Pte.Migration e) {
+            return e.shared();
+        }
+        return pte instanceof Pte.Swap s ? s.shared() : pte;
+    }
+
+    /** Copies the parent's expected content (its ghost: what it must read at the address) to the child. */
+    static Machine copyExpectedContent(Machine m, MmId mm, MmId child, Va va) {
+        Content stored = m.mm(mm).ghost().at(va);
+        return m.withGhost(child, va, unused -> stored);
+    }
+
+    /** Advances the call past the PTE that it has just handled. */
+    static Machine proceed(Machine m, MmId mm, Forking call) {
+        return continueFrom(m, mm, call.child(), call.next().index() + 1);
+    }
+
+    /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
+    private static Machine continueFrom(Machine m, MmId mm, MmId child, int from) {
+        for (Va va : m.mm(mm).ptes().keys()) {
+            if (va.index() >= from && m.mm(mm).vmas().at(va).forkCopiesPtes()) {
+                return m.withCall(mm, new Forking(child, va));
+            }
+        }
+        return m.withCall(mm, null);
+    }
+
+    /** Fails with ENOMEM and tears down the child. */
+    static Outcome abort(Machine m, MmId mm) {
+        MmId child = m.call(mm, Forking.class).child();
+        Machine ended = m.withCall(mm, null);
+        Machine childExiting = Zap.begin(ended, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT);
+        return Outcome.failed(Errno.ENOMEM, childExiting);
     }
 }

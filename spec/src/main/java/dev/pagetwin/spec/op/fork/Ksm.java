@@ -62,7 +62,7 @@ public final class Ksm {
                 return Outcome.failed(Errno.EBUSY, m);
             }
             Pte.Present readOnly = entry.withProt(entry.prot().min(Prot.RO)).withDirty(false);
-            // merged() marks the folio as a KSM page, although no other PTE has been merged into it yet.
+            // The folio counts as a KSM page from now on, although no other PTE has been merged into it yet.
             return Outcome.ok(m.withFolio(page, folio.withDirty(true).merged())
                     .withExclusive(page, false)
                     .withPte(mm, va, readOnly));

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.shared.Guards;
-import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.MigrationEntries;
 import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
@@ -100,12 +100,11 @@ public final class ZeroPage {
         @Override
         public @Nullable Rejection guard(Machine m) {
             // A folio split replaces the PTEs with migration entries, as migration does. This step removes one of them.
-            Rejection rejection = Mapping.canRemapPte(m, mm, va);
-            // canRemapPte has rejected a missing migration entry. The null test is only for the nullness checker.
-            Pte.Migration entry = m.alive(mm) ? m.mm(mm).migration(va) : null;
-            if (rejection != null || entry == null) {
+            Rejection rejection = MigrationEntries.canRemapPte(m, mm, va);
+            if (rejection != null) {
                 return rejection;
             }
+            Pte.Migration entry = Guards.guaranteed(m.mm(mm).migration(va));
             Folio folio = m.folio(entry.page());
             if (folio.large()) {
                 return LARGE;

@@ -2,24 +2,19 @@ package dev.pagetwin.spec.op.large;
 
 import static dev.pagetwin.spec.id.Rejection.*;
 import static dev.pagetwin.spec.op.Actor.PROGRAM;
-import static dev.pagetwin.spec.op.vma.Zap.resetExpectedContent;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.fork.Fork.CopyPte;
-import dev.pagetwin.spec.op.shared.AccessFlags;
 import dev.pagetwin.spec.op.shared.Folios;
 import dev.pagetwin.spec.op.shared.Guards;
 import dev.pagetwin.spec.op.shared.Mapping;
-import dev.pagetwin.spec.op.shared.PmdMappings;
 import dev.pagetwin.spec.op.shared.PteBatch;
-import dev.pagetwin.spec.op.shared.Release;
 import dev.pagetwin.spec.op.shared.TagStorageUse;
 import dev.pagetwin.spec.op.swap.LazyFree;
 import dev.pagetwin.spec.op.vma.Mprotect;
@@ -28,9 +23,6 @@ import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Call.Moving;
 import dev.pagetwin.spec.state.Call.Protecting;
 import dev.pagetwin.spec.state.Call.Zapping;
-import dev.pagetwin.spec.state.Content;
-import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
@@ -42,11 +34,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Steps that handle a <em>batch</em>: consecutive PTEs that map consecutive pages of one large folio with the same
  * attributes ({@code folio_pte_batch}). The first four continue the system call in progress, {@code m.call(...)}, by
- * repeating its single-PTE step. {@code guard} returns null if a step is allowed in the state {@code m}, and
- * {@code NOT_LARGE} if the batch has fewer than two PTEs. {@code PteBatch} finds the batch. If its argument
- * {@code write} is true, the PTEs must also agree in their write bit.
+ * repeating its single-PTE step. The last two apply {@code MADV_FREE} to a whole folio, and discard such a folio.
+ *
+ * <p>{@code guard} returns null if a step is allowed in the state {@code m}, and {@code NOT_LARGE} if the batch has
+ * fewer than two PTEs. {@code PteBatch} finds the batch. If its argument {@code write} is true, the PTEs must also
+ * agree in their write bit.
  */
 public final class Batch {
+    private static final Predicate<Pfn> ANY_PAGE = page -> true;
+
     private Batch() {}
 
     /**
@@ -63,7 +59,7 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
-            Predicate<Pfn> canBeShared = page -> !Mapping.isExclusiveAndPinned(m, page); // false for a pinned exclusive page
+            Predicate<Pfn> canBeShared = page -> !Mapping.isExclusiveAndPinned(m, page);
             List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, canBeShared);
             return batch.stream()
                     .takeWhile(va -> m.mm(mm).presentAt(va).dirty()
@@ -74,7 +70,8 @@ public final class Batch {
         @Override
         public Outcome step(Machine m) {
             Machine out = m;
-            for (Va va : nextBatch(m)) { // once for each PTE; CopyPte finds the next PTE itself
+            int ptes = nextBatch(m).size();
+            for (int i = 0; i < ptes; i++) {
                 out = new CopyPte(mm, Alloc.OK).step(out).machine();
             }
             return Outcome.ok(out);
@@ -95,7 +92,7 @@ public final class Batch {
         private List<Va> nextBatch(Machine m) {
             Zapping call = m.call(mm, Zapping.class);
             Va first = m.mm(mm).firstPopulated(call.first(), call.last());
-            return PteBatch.matching(m, mm, first, call.last(), /* write= */ false, page -> true);
+            return PteBatch.matching(m, mm, first, call.last(), /* write= */ false, ANY_PAGE);
         }
 
         @Override
@@ -118,7 +115,7 @@ public final class Batch {
 
         private List<Va> nextBatch(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            return PteBatch.matching(m, mm, call.next(), call.lastMoved(), /* write= */ true, page -> true);
+            return PteBatch.matching(m, mm, call.next(), call.lastMoved(), /* write= */ true, ANY_PAGE);
         }
 
         @Override
@@ -175,28 +172,7 @@ public final class Batch {
         @Override
         public Outcome step(Machine m) {
             List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ false);
-            Pfn page = m.mm(mm).presentAt(va).page();
-            Machine out = canBecomeLazyFree(m, page) ? markLazyFree(m, batch, page) : m;
-            for (Va address : batch) {
-                out = out.withGhost(mm, address, Content::lazilyFreed); // from now on, a load may also return zeroes
-            }
-            return Outcome.ok(out);
-        }
-
-        /** Whether MADV_FREE takes effect. If not, the call still succeeds. */
-        private boolean canBecomeLazyFree(Machine m, Pfn page) {
-            Folio folio = m.folio(page);
-            boolean mustStayInSwapCache = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
-            boolean isMappedOnce = m.mappingsOfFolio(page) == folio.pages(); // each page has one mapping
-            boolean harmsNobodyElse = isMappedOnce || LazyFree.sparesOtherProcesses(m, mm, page);
-            return harmsNobodyElse && !mustStayInSwapCache && !(folio.dirty() && folio.locked());
-        }
-
-        private Machine markLazyFree(Machine m, List<Va> batch, Pfn page) {
-            Machine out = Release.deleteFromSwapCache(m, page);
-            Folio folio = out.folio(page).withDirty(false).withLazyFree(true);
-            out = PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, batch, /* dirty= */ false);
-            return AccessFlags.markFolioOld(out, mm, page); // clears the young bits
+            return Outcome.ok(LargeLazyFree.advise(m, mm, batch, m.mm(mm).presentAt(va).page()));
         }
     }
 
@@ -225,26 +201,10 @@ public final class Batch {
             Pfn page = m.mm(mm).presentAt(va).page();
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
             boolean hasExtraReference = busy || m.references(page) > Folios.mappingReferences(m, page);
-            if (dirty || hasExtraReference) { // the discard fails, and the mapping is restored
-                Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false);
-                boolean allDirty = batch.stream()
-                        .allMatch(address -> m.mm(mm).presentAt(address).dirty());
-                boolean partlyDirty = PteBatch.anyDirty(m, mm, batch) && !allDirty;
-                Machine restored = partlyDirty ? PteBatch.gatherYoungAndDirty(m, mm, batch) : m; // all become dirty
-                return Outcome.failed(Errno.EBUSY, restored.withFolio(m.head(page), kept));
+            if (dirty || hasExtraReference) {
+                return Outcome.failed(Errno.EBUSY, LargeLazyFree.keep(m, mm, batch, page, dirty));
             }
-            Machine out = PmdMappings.split(m, mm, va); // does nothing unless the folio is PMD-mapped
-            for (Va address : batch) {
-                Pfn unmapped = m.mm(mm).presentAt(address).page();
-                // The discard acts like MADV_DONTNEED, unless a munmap in progress has already removed the VMA.
-                ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
-                Mm space = resetExpectedContent(out, out.mm(mm), address, reason); // the old data is lost
-                out = out.withMm(mm, space.withoutPte(address));
-                if (out.mappings(unmapped) == 0) { // a page without a mapping cannot be exclusive
-                    out = out.withExclusive(unmapped, false);
-                }
-            }
-            return Outcome.ok(Release.put(out, page)); // frees the folio if nothing refers to it
+            return Outcome.ok(LargeLazyFree.discard(m, mm, batch, page));
         }
     }
 }

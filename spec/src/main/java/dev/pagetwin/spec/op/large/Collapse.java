@@ -58,8 +58,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (m.mm(mm).pmdMapped(va)) {
             return PMD_MAPPED;
         }
-        // managed(): the memory for tags is reserved on demand, so a tagged folio would first need a reservation. That
-        // is not modelled for a collapse, so a tagged VMA is rejected.
+        // With dynamic tag storage, a tagged folio would first need RAM to be reserved for its tags. That is not
+        // modelled for a collapse, so a tagged VMA is rejected.
         if (m.managed() && m.mm(mm).vmas().at(va).mte()) {
             return NOT_TAGGABLE;
         }
@@ -116,7 +116,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /** Requires a collapse in progress in the address space. */
-    private static @Nullable Rejection inCollapse(Machine m, MmId mm) {
+    private static @Nullable Rejection requireCollapse(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }
@@ -130,7 +130,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Copy(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = inCollapse(m, mm);
+            Rejection rejection = requireCollapse(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -159,7 +159,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Install(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = inCollapse(m, mm);
+            Rejection rejection = requireCollapse(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -192,7 +192,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Abort(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return inCollapse(m, mm);
+            return requireCollapse(m, mm);
         }
 
         @Override

@@ -37,8 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
  * reject it. {@code step} returns the result and the next state.
  *
- * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slots, so that no other task reads
- * or frees them. {@code m.withCall(mm, null)} ends the fault, and so releases the claim.
+ * <p>A read may <em>bypass</em> the swap cache. No other task can then read or free the slots until the fault ends, by
+ * {@code m.withCall(mm, null)}.
  */
 public final class LargeSwapIn {
     private LargeSwapIn() {}
@@ -56,12 +56,12 @@ public final class LargeSwapIn {
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.requireFaultWithoutPage(m, mm); // requires a swap fault that has no page yet
+            Rejection rejection = SwapIn.requireFaultWithoutPage(m, mm);
             if (rejection != null) {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            rejection = alignedPrivateRange(m, call);
+            rejection = requireAlignedPrivateRange(m, call);
             if (rejection == null) {
                 rejection = canReadSlots(m, call);
             }
@@ -77,7 +77,7 @@ public final class LargeSwapIn {
 
         /** Requires that each slot of the folio is in use, is not in the swap cache, and is not being read. */
         private @Nullable Rejection canReadSlots(Machine m, SwappingIn call) {
-            SlotId first = call.slot().plus(-indexInFolio(call));
+            SlotId first = firstSlot(call);
             for (int i = 0; i < 1 << order; i++) {
                 // The model has no large shmem folios, so shmem must never find a large folio in the swap cache. A read
                 // that bypasses the swap cache is harmless.
@@ -93,13 +93,17 @@ public final class LargeSwapIn {
             return null;
         }
 
+        private SlotId firstSlot(SwappingIn call) {
+            return call.slot().plus(-indexInFolio(call));
+        }
+
         /** The position of the faulting page in the folio. The folio's first slot is a multiple of the folio's size. */
         private int indexInFolio(SwappingIn call) {
             return call.slot().index() % (1 << order);
         }
 
         /** Requires that the addresses for the folio's pages form an aligned range within one private VMA. */
-        private @Nullable Rejection alignedPrivateRange(Machine m, SwappingIn call) {
+        private @Nullable Rejection requireAlignedPrivateRange(Machine m, SwappingIn call) {
             Vma vma = m.mm(mm).vmas().at(call.va());
             if (vma.shared()) {
                 return FILE_BACKED;
@@ -121,7 +125,7 @@ public final class LargeSwapIn {
             SwappingIn call = m.call(mm, SwappingIn.class);
             int faultIndex = indexInFolio(call);
             boolean mte = m.mm(mm).vmas().at(call.va()).mte();
-            Machine read = SwapIn.read(m, call.slot().plus(-faultIndex), page, order, mte, bypass);
+            Machine read = SwapIn.read(m, firstSlot(call), page, order, mte, bypass);
             return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page.plus(faultIndex), bypass)));
         }
     }
@@ -158,21 +162,15 @@ public final class LargeSwapIn {
             if (swapEntriesMatch(m, call)) {
                 return Outcome.ok(mapWholeFolio(m, call));
             }
-            Folio folio = m.folio(page);
             if (call.bypass()) {
-                // The folio is not in the swap cache, so no later fault could find it. End the fault and free the
-                // folio. Then swapFree frees each slot to which no swap entry refers any more.
-                Machine out = Release.put(m.withCall(mm, null), page);
-                for (Pfn subpage : m.pagesOf(page)) {
-                    out = Release.swapFree(out, call.slot().plus(subpage.index() - page.index()));
-                }
-                return Outcome.failed(Errno.EAGAIN, out);
+                // The folio is not in the swap cache, so no later fault could find it.
+                return Outcome.failed(Errno.EAGAIN, freeFolioAndUnusedSlots(m, call));
             }
+            Folio folio = m.folio(page);
             boolean inUse = Folios.mappingReferences(m, page) > 0 || folio.dirty() || folio.writeback();
             Pte.Swap entry = m.mm(mm).swap(call.va());
-            boolean entryMatchesPage =
-                    entry != null && entry.slot().equals(call.slot()) && Objects.equals(call.slot(), m.slotOf(page));
-            if (inUse || !entryMatchesPage) {
+            boolean entryStillHasSlot = entry != null && entry.slot().equals(call.slot());
+            if (inUse || !entryStillHasSlot || !pageStillHasSlot(m, call)) {
                 // The step for a single page maps the faulting page, or fails with EAGAIN if its entry has changed.
                 return new SwapIn.Map(mm).step(m);
             }
@@ -187,24 +185,48 @@ public final class LargeSwapIn {
         private boolean swapEntriesMatch(Machine m, SwappingIn call) {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Vma vma = m.mm(mm).vmas().at(call.va());
-            boolean pageStillHasSlot = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
-            return pageStillHasSlot
-                    && entry != null
-                    && m.pagesOf(call.held()).stream().allMatch(subpage -> {
-                        int distance = subpage.index() - call.held().index();
-                        int va = call.va().index() + distance;
-                        Pte.Swap expected = new Pte.Swap(call.slot().plus(distance), entry.exclusive());
-                        return va >= 0
-                                && va < m.bounds().vas()
-                                && Objects.equals(expected, m.mm(mm).swap(Va.of(va)))
-                                && Objects.equals(vma, m.mm(mm).vmas().get(Va.of(va)));
-                    });
+            if (entry == null || (!call.bypass() && !pageStillHasSlot(m, call))) {
+                return false;
+            }
+            for (Pfn subpage : m.pagesOf(call.held())) {
+                int distance = distanceFromFault(call, subpage);
+                Pte.Swap expected = new Pte.Swap(call.slot().plus(distance), entry.exclusive());
+                if (!hasEntryInVma(m, call.va().index() + distance, expected, vma)) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        private boolean hasEntryInVma(Machine m, int address, Pte.Swap entry, Vma vma) {
+            boolean addressExists = address >= 0 && address < m.bounds().vas();
+            return addressExists
+                    && Objects.equals(entry, m.mm(mm).swap(Va.of(address)))
+                    && Objects.equals(vma, m.mm(mm).vmas().get(Va.of(address)));
+        }
+
+        /** Whether the faulting page is still in the swap cache, at the slot of the fault. */
+        private static boolean pageStillHasSlot(Machine m, SwappingIn call) {
+            return Objects.equals(call.slot(), m.slotOf(call.held()));
+        }
+
+        /** In pages. Negative for a page that comes before the faulting one. */
+        private static int distanceFromFault(SwappingIn call, Pfn subpage) {
+            return subpage.index() - call.held().index();
+        }
+
+        private Machine freeFolioAndUnusedSlots(Machine m, SwappingIn call) {
+            Machine out = Release.put(m.withCall(mm, null), call.held());
+            for (Pfn subpage : m.pagesOf(call.held())) {
+                out = Release.swapFree(out, call.slot().plus(distanceFromFault(call, subpage)));
+            }
+            return out;
         }
 
         private Machine mapWholeFolio(Machine m, SwappingIn call) {
             Machine out = m.withCall(mm, null);
             for (Pfn subpage : m.pagesOf(call.held())) {
-                int distance = subpage.index() - call.held().index();
+                int distance = distanceFromFault(call, subpage);
                 Va va = call.va().plus(distance);
                 Pte.Swap entry = m.mm(mm).swap(va);
                 boolean exclusive = call.bypass() || (entry != null && entry.exclusive());

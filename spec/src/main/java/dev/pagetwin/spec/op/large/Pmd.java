@@ -15,6 +15,7 @@ import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.shared.AccessFlags;
 import dev.pagetwin.spec.op.shared.Guards;
 import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.MigrationEntries;
 import dev.pagetwin.spec.op.shared.PmdMappings;
 import dev.pagetwin.spec.op.shared.Release;
 import dev.pagetwin.spec.state.Leaf;
@@ -117,7 +118,7 @@ public final class Pmd {
 
         @Override
         public Outcome step(Machine m) {
-            if (Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page())) { // the folio is pinned
+            if (Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page())) {
                 return Outcome.failed(Errno.EBUSY, m);
             }
             return Outcome.ok(PmdMappings.toMigrationEntries(m, mm, va));
@@ -139,7 +140,7 @@ public final class Pmd {
                 return rejection;
             }
             for (Va address : m.mm(mm).pagesAt(va)) {
-                rejection = Mapping.readyToRemap(m, mm, address);
+                rejection = MigrationEntries.readyToRemap(m, mm, address);
                 if (rejection != null) {
                     return rejection;
                 }

@@ -13,6 +13,7 @@ import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.shared.Folios;
 import dev.pagetwin.spec.op.shared.Guards;
 import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.MigrationEntries;
 import dev.pagetwin.spec.op.shared.Release;
 import dev.pagetwin.spec.op.shared.TagStorageUse;
 import dev.pagetwin.spec.state.Destination;
@@ -27,11 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move, remap, finish. As in Linux
  * 6.12, the copy comes before the move, in which the destination takes the source's place. Until the move, the
- * destination is <em>uncommitted</em>. A failed move is retried with the same destination, or undone.
+ * destination is <em>pending</em>. A failed move is retried with the same destination, or undone.
  *
  * <p>In each step, {@code guard} returns null if the step can be taken in the immutable state {@code m}, or else the
  * reason to reject it. {@code step} returns the result and the next state. {@code m.file()} is the model's shmem file.
- * {@code m.kept(page)} counts the references that the page cache, the swap cache and LRU isolation hold.
  */
 public final class Migrate {
     private Migrate() {}
@@ -54,7 +54,8 @@ public final class Migrate {
             if (folio.writeback()) {
                 return UNDER_WRITEBACK;
             }
-            return Folios.mappingReferences(m, page) == 0 && m.kept(page) == 0 ? NOT_MAPPED : null; // unmapped and in no cache
+            boolean isUnreferenced = Folios.mappingReferences(m, page) == 0 && m.kept(page) == 0;
+            return isUnreferenced ? NOT_MAPPED : null;
         }
 
         @Override
@@ -78,7 +79,7 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            if (Mapping.isExclusiveAndPinned(m, entry.page())) { // the page is pinned, so Linux puts the cleared PTE back
+            if (Mapping.isExclusiveAndPinned(m, entry.page())) { // Linux puts the cleared PTE back
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             boolean exclusive = m.page(entry.page()).exclusive();
@@ -111,7 +112,7 @@ public final class Migrate {
             if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
                 return PINNED;
             }
-            if (m.folio(page).copyUncommitted()) { // there is a destination already, and it must be used
+            if (m.folio(page).copyUncommitted()) { // that destination must be used
                 return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
             }
             return Folios.canAllocate(m, to, m.folio(page).order(), TagStorageUse.needsTaggableDestination(m, page));
@@ -122,11 +123,10 @@ public final class Migrate {
             if (to == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            Machine out = m.folio(page).copyUncommitted()
-                    ? m
-                    : new MigrateAlloc(page, to).step(m).machine(); // allocates and locks the destination
-            return Outcome.ok(Folios.copyPages(out, page, to)
-                    .withFolio(page, m.folio(page).withTo(new Destination(to, /* moved= */ false))));
+            boolean isAllocated = m.folio(page).copyUncommitted();
+            Machine out = isAllocated ? m : new MigrateAlloc(page, to).step(m).machine();
+            Folio source = m.folio(page).withTo(new Destination(to, /* moved= */ false));
+            return Outcome.ok(Folios.copyPages(out, page, to).withFolio(page, source));
         }
     }
 
@@ -141,7 +141,7 @@ public final class Migrate {
     public record Move(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = uncommitted(m, page);
+            Rejection rejection = requirePendingDestination(m, page);
             if (rejection != null) {
                 return rejection;
             }
@@ -168,13 +168,13 @@ public final class Migrate {
     public record Undo(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return uncommitted(m, page);
+            return requirePendingDestination(m, page);
         }
 
         @Override
         public Outcome step(Machine m) {
             Folio folio = m.folio(page);
-            return Outcome.ok(unlock(m.withFolio(page, folio.withTo(null)), folio.destination()));
+            return Outcome.ok(unlockAndPut(m.withFolio(page, folio.withTo(null)), folio.destination()));
         }
     }
 
@@ -186,13 +186,13 @@ public final class Migrate {
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Mapping.canRemapPte(m, mm, va);
+            return MigrationEntries.canRemapPte(m, mm, va);
         }
 
         @Override
         public Outcome step(Machine m) {
             Pte.Migration entry = (Pte.Migration) m.mm(mm).ptes().at(va);
-            Pte.Present remapped = Mapping.pteAfterMigration(m, mm, va, entry);
+            Pte.Present remapped = MigrationEntries.pteAfterMigration(m, mm, va, entry);
             boolean exclusive = entry.exclusive() && !m.file().holds(remapped.page()); // shmem is never exclusive
             Machine out = exclusive ? m.withExclusive(remapped.page(), true) : m;
             return Outcome.ok(Mapping.setPte(out, mm, va, remapped));
@@ -220,8 +220,8 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Pfn target = m.migrationTarget(page); // the destination after a move, otherwise the page itself
-            Machine out = unlock(m, page);
-            return Outcome.ok(target.equals(page) ? out : unlock(out, target));
+            Machine out = unlockAndPut(m, page);
+            return Outcome.ok(target.equals(page) ? out : unlockAndPut(out, target));
         }
     }
 
@@ -230,7 +230,7 @@ public final class Migrate {
     }
 
     /** Requires that the page is isolated, and has a destination that has not replaced it yet. */
-    private static @Nullable Rejection uncommitted(Machine m, Pfn page) {
+    private static @Nullable Rejection requirePendingDestination(Machine m, Pfn page) {
         Rejection rejection = isolated(m, page);
         if (rejection != null) {
             return rejection;
@@ -241,9 +241,9 @@ public final class Migrate {
         return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
     }
 
-    /** Unlocks the folio, forgets its destination ({@code withTo(null)}), and frees it if it has no references. */
-    private static Machine unlock(Machine m, Pfn page) {
-        return Release.put(
-                m.withFolio(page, m.folio(page).withLock(FolioLock.NONE).withTo(null)), page);
+    /** Unlocks the folio, forgets its destination, and frees it if it has no references. */
+    private static Machine unlockAndPut(Machine m, Pfn page) {
+        Folio unlocked = m.folio(page).withLock(FolioLock.NONE).withTo(null);
+        return Release.put(m.withFolio(page, unlocked), page);
     }
 }

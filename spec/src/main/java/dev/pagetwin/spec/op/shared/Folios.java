@@ -2,7 +2,6 @@ package dev.pagetwin.spec.op.shared;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
@@ -19,11 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Helpers of the operations that act on a whole folio, given any of its pages: counting, allocating, copying, and
- * saving tags. A state is immutable, so a method with an effect returns the next state. A method that returns a
- * {@link Rejection} is a precondition, and returns null if it holds.
+ * leaving the swap cache. The state {@code m} is immutable, so a method with an effect returns the next state. A method
+ * that returns a {@link Rejection} is a precondition, and returns null if it holds.
  *
- * <p>The state {@code m} stores no reference counts, but computes them from its PTEs, pins and locks. Its
- * <em>profile</em> is the kernel's configuration, and its <em>tag store</em> holds the saved tags of each swap slot.
+ * <p>The state stores no reference counts, but computes them from its PTEs, pins and locks.
  */
 public final class Folios {
     private Folios() {}
@@ -155,14 +153,15 @@ public final class Folios {
         return out;
     }
 
-    // ---- content
+    // ---- copying
 
     /**
      * The page that {@code copy_highpage} makes. It has the source's data, and the source's tags only if those are
      * fully initialised. It is not marked exclusive.
      */
     public static Page copy(Page source) {
-        return (source.tagged() ? source : source.withoutTags(TagState.UNTAGGED)).withExclusive(false);
+        Page copy = source.tagged() ? source : source.withoutTags(TagState.UNTAGGED);
+        return copy.withExclusive(false);
     }
 
     /** Copies each page of a folio to another folio of the same size. */
@@ -176,15 +175,18 @@ public final class Folios {
         return out;
     }
 
+    // ---- leaving the swap cache
+
     /** Removes the folio from the swap cache and frees it; its slots now hold the data. */
     public static Machine removeFromSwapCache(Machine m, Pfn page) {
-        return withDataInSlots(m.withFree(page), m, page);
+        Machine freed = m.withFree(page);
+        return handDataToSlots(freed, /* before= */ m, page);
     }
 
     /** Like {@link #removeFromSwapCache}, but the folio survives while it has references. */
     public static Machine removeFromSwapCacheAndPut(Machine m, Pfn page) {
         Machine uncached = m.withFolio(page, m.folio(page).withSlot(null));
-        return Release.put(withDataInSlots(uncached, m, page), page);
+        return Release.put(handDataToSlots(uncached, /* before= */ m, page), page);
     }
 
     /**
@@ -194,7 +196,7 @@ public final class Folios {
      * @param after the state in which the folio has left the swap cache
      * @param before the state in which it still has its data and slots
      */
-    private static Machine withDataInSlots(Machine after, Machine before, Pfn page) {
+    private static Machine handDataToSlots(Machine after, Machine before, Pfn page) {
         Machine out = after;
         List<Pfn> pages = before.pagesOf(page);
         for (Pfn subpage : pages) {
@@ -203,41 +205,5 @@ public final class Folios {
                     slot, before.slot(slot).withData(before.page(subpage).data()));
         }
         return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size()); // frees the unused slots
-    }
-
-    /** Whether the page has tags, and the profile saves tags at {@code site}, which is either unmap or writeback. */
-    public static boolean savesTagsAt(Machine m, SaveAt site, Pfn page) {
-        return m.bounds().profile().save() == site && m.page(page).tagged();
-    }
-
-    /** Saves the page's tags for the slot, if the profile saves at this site. */
-    public static Machine saveTags(Machine m, SaveAt site, Pfn page, SlotId slot) {
-        return savesTagsAt(m, site, page) ? m.withTagStore(m.tagStore().save(slot, m.page(page))) : m;
-    }
-
-    /** The pages of a folio that have tags. */
-    public static List<Pfn> taggedPages(Machine m, Pfn page) {
-        return m.pagesOf(page).stream()
-                .filter(subpage -> m.page(subpage).tagged())
-                .toList();
-    }
-
-    /**
-     * The rollback in {@code arch_prepare_to_swap}. Saving has failed for the page {@code failed}, so this frees the
-     * tags that were already saved for the earlier pages of its folio.
-     */
-    public static Machine freeTagsSavedBefore(Machine m, Pfn failed) {
-        Machine out = m;
-        int indexInFolio = failed.index() - m.head(failed).index();
-        for (Pfn earlier : m.pagesOf(failed).subList(0, indexInFolio)) {
-            out = out.withTagStore(out.tagStore().invalidate(slot(m, earlier)));
-        }
-        return out;
-    }
-
-    /** Whether writeback saves any tags of the folio. It saves none if no swap entry refers to the folio any more. */
-    public static boolean hasTagsToSave(Machine m, Pfn page) {
-        return m.pagesOf(page).stream().anyMatch(subpage -> savesTagsAt(m, SaveAt.WRITEBACK, subpage))
-                && swapCount(m, page) > 0;
     }
 }

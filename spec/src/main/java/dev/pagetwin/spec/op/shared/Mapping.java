@@ -31,18 +31,24 @@ public final class Mapping {
      * storage, installs the PTE as {@code PROT_NONE} instead.
      */
     public static Machine setPte(Machine m, MmId mm, Va va, Pte.Present entry) {
-        // The new PTE may join a contpte block, whose PTEs share one access flag. So a PTE of the folio that was old
-        // may now appear young. makeOldPtesUnknown allows for that.
+        Machine out;
         if (entry.exposesTags() && !m.hasStorage(entry.page())) {
             Pte.Present protNone = entry.waiting();
-            return AccessFlags.makeOldPtesUnknown(m.withPte(mm, va, protNone), mm, va);
+            out = m.withPte(mm, va, protNone);
+        } else {
+            out = zeroTagsIfNeeded(m, entry).withPte(mm, va, entry);
         }
+        // The new PTE may join a contpte block, whose PTEs share one access flag. So a PTE of the folio whose flag was
+        // clear (an old PTE) may now appear to have it set.
+        return AccessFlags.makeOldPtesUnknown(out, mm, va);
+    }
+
+    private static Machine zeroTagsIfNeeded(Machine m, Pte.Present entry) {
         Page page = m.page(entry.page());
-        boolean needsZeroTags = entry.exposesTags() && !page.tagged();
-        Machine out = needsZeroTags
-                ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags()))
-                : m;
-        return AccessFlags.makeOldPtesUnknown(out.withPte(mm, va, entry), mm, va);
+        if (entry.exposesTags() && !page.tagged()) {
+            return m.withPage(entry.page(), page.withTags(m.zeroContent().tags()));
+        }
+        return m;
     }
 
     /** {@code folio_add_new_anon_rmap}: maps a new page as exclusive. */
@@ -83,14 +89,6 @@ public final class Mapping {
         return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
     }
 
-    /**
-     * The PTE that replaces a migration entry. In a shared VMA it has the VMA's permissions. In a private VMA it is
-     * writable only if the PTE before the migration was writable too.
-     */
-    public static Pte.Present pteAfterMigration(Vma vma, Pfn page, Pte.Migration entry) {
-        return new Pte.Present(page, vma.pteProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
-    }
-
     /** Returns {@code TAGS_LOCKED} if {@code set_pte_at} would wait for another task to initialise the page's tags. */
     public static @Nullable Rejection waitsForTags(Machine m, Pte.Present entry) {
         boolean waits = entry.exposesTags() && m.page(entry.page()).tagState() == TagState.LOCKED;
@@ -128,39 +126,8 @@ public final class Mapping {
     }
 
     /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
-    public static Machine restoreTags(Machine m, Pfn page, SlotId id) {
-        Page restored = m.tagStore().restore(id, m.page(page));
+    public static Machine restoreTags(Machine m, Pfn page, SlotId slot) {
+        Page restored = m.tagStore().restore(slot, m.page(page));
         return restored.equals(m.page(page)) ? m : m.withPage(page, restored);
-    }
-
-    /** Preconditions for removing a migration entry that is not part of a PMD. */
-    public static @Nullable Rejection canRemapPte(Machine m, MmId mm, Va va) {
-        if (!m.alive(mm)) {
-            return Rejection.NO_SUCH_MM;
-        }
-        boolean isPmdMapped = m.mm(mm).pmdMapped(va);
-        return isPmdMapped && m.mm(mm).migration(va) != null ? Rejection.PMD_MAPPED : readyToRemap(m, mm, va);
-    }
-
-    /** Preconditions for removing a migration entry, at PTE or PMD level. */
-    public static @Nullable Rejection readyToRemap(Machine m, MmId mm, Va va) {
-        Pte.Migration entry = m.mm(mm).migration(va);
-        if (entry == null) {
-            return Rejection.NOT_MIGRATING;
-        }
-        if (!m.mm(mm).vmas().has(va)) {
-            return Rejection.NOT_MAPPED;
-        }
-        if (m.folio(entry.page()).copyUncommitted()) { // the migration has yet to switch to its destination or give up
-            return Rejection.NOT_MOVED;
-        }
-        return waitsForTags(m, pteAfterMigration(m, mm, va, entry));
-    }
-
-    /**
-     * The PTE that a migration entry becomes. It maps the new page if the migration has succeeded, else the old one.
-     */
-    public static Pte.Present pteAfterMigration(Machine m, MmId mm, Va va, Pte.Migration entry) {
-        return pteAfterMigration(m.mm(mm).vmas().at(va), m.migrationTarget(entry.page()), entry);
     }
 }

@@ -17,6 +17,7 @@ import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.shared.Folios;
 import dev.pagetwin.spec.op.shared.Guards;
 import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.shared.TagSaving;
 import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
@@ -116,7 +117,7 @@ public final class Pageout {
                 return rejection;
             }
             // A failure can be injected only if this step saves tags, and so allocates.
-            boolean saves = slot != null && Folios.savesTagsAt(m, SaveAt.UNMAP, page);
+            boolean saves = slot != null && TagSaving.savesTagsAt(m, SaveAt.UNMAP, page);
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
 
@@ -137,7 +138,7 @@ public final class Pageout {
                     .withSlot(slot, Slot.ALLOCATED)
                     .withFile(m.file().with(off, new FileEntry.Swapped(slot)));
             // This saves nothing if the page has no tags, or if the kernel is configured to save them at writeback.
-            return Outcome.ok(Folios.saveTags(out, SaveAt.UNMAP, page, slot));
+            return Outcome.ok(TagSaving.saveTags(out, SaveAt.UNMAP, page, slot));
         }
     }
 

@@ -17,6 +17,7 @@ import dev.pagetwin.spec.op.shared.Folios;
 import dev.pagetwin.spec.op.shared.Guards;
 import dev.pagetwin.spec.op.shared.Mapping;
 import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.shared.TagSaving;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -125,7 +126,7 @@ public final class Reclaim {
             // On SPARC (the option scrub) every page has tags, but they are saved only if the PTE is tagged.
             boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
             // If swap_duplicate fails, the step ends before it saves any tags.
-            boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
+            boolean saves = TagSaving.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
 
@@ -140,7 +141,7 @@ public final class Reclaim {
             }
             SlotId slot = Folios.slot(m, page);
             Pte.Swap swapEntry = new Pte.Swap(slot, m.page(page).exclusive());
-            return Outcome.ok(Mapping.replace(Folios.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, swapEntry));
+            return Outcome.ok(Mapping.replace(TagSaving.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, swapEntry));
         }
     }
 
@@ -167,7 +168,7 @@ public final class Reclaim {
             if (!m.folio(page).dirty()) {
                 return CLEAN;
             }
-            return tagalloc.injects() && !Folios.hasTagsToSave(m, page) ? CANNOT_FAIL : null;
+            return tagalloc.injects() && !TagSaving.hasTagsToSave(m, page) ? CANNOT_FAIL : null;
         }
 
         @Override
@@ -175,16 +176,16 @@ public final class Reclaim {
             if (Folios.swapCount(m, page) == 0) { // no swap entry needs the content
                 return Outcome.ok(Release.deleteFromSwapCache(Folios.unlock(m, page), page));
             }
-            List<Pfn> tagged = Folios.taggedPages(m, page);
+            List<Pfn> tagged = TagSaving.taggedPages(m, page);
             if (tagalloc.failsAmong(tagged.size())) { // one allocation for each tagged page; nth() counts from 1
-                Machine undone = Folios.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
+                Machine undone = TagSaving.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
                 return Outcome.failed(Errno.ENOMEM, Folios.unlock(undone, page));
             }
             boolean asynchronous = m.bounds().profile().device() == Device.ASYNC; // the write then ends in a later step
             Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);
             Machine out = m.withFolio(page, asynchronous ? written.withLock(FolioLock.NONE) : written);
             for (Pfn subpage : m.pagesOf(page)) { // saveTags skips untagged pages, and tags that unmap has saved
-                out = Folios.saveTags(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
+                out = TagSaving.saveTags(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
             }
             return Outcome.ok(out);
         }

@@ -1,0 +1,64 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
+import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
+import java.util.List;
+
+/**
+ * The check of {@link TlbMonitors#AGED_PTE_IS_FLUSHED}. To <em>age</em> a PTE is to clear its access flag, which turns
+ * it from <em>young</em> to <em>old</em>. An access that hits the TLB does not set the flag again, so an aged PTE must
+ * be flushed. The model ages PTEs only in {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}, and on
+ * arm64 all three flush.
+ *
+ * <p>A <em>contpte block</em> is an aligned group of {@code contPtes} PTEs that a TLB may hold as one entry. Its PTEs
+ * share the flag, so a flush of any of them is enough.
+ */
+final class AgedPtes {
+    private AgedPtes() {}
+
+    /** Checks the events of one step of the model: each write that ages a PTE must be followed by a flush. */
+    static void checkAreFlushed(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+        int contPtes = before.bounds().contPtes();
+        for (int i = 0; i < events.size(); i++) {
+            if (events.get(i) instanceof PteWritten written) {
+                List<HardwareEvent> rest = events.subList(i, events.size());
+                if (makesPteOld(written, rest)) {
+                    checks.expect(flushesBlockOf(written, contPtes, rest), written.va());
+                }
+            }
+        }
+    }
+
+    /**
+     * Whether the write makes a young PTE old. The step may clear the PTE first and set it later, so this looks for the
+     * next valid value of the PTE in {@code rest}, the events from this write on.
+     */
+    private static boolean makesPteOld(PteWritten write, List<HardwareEvent> rest) {
+        Translation was = write.was();
+        if (was == null || !was.young()) {
+            return false;
+        }
+        for (HardwareEvent event : rest) {
+            if (event instanceof PteWritten next
+                    && next.va().equals(write.va())
+                    && next.mm().equals(write.mm())) {
+                Translation now = next.now();
+                if (now != null) {
+                    return !now.young();
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
+    private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
+        int page = written.va().index();
+        int blockStart = page - page % contPtes;
+        return events.stream()
+                .anyMatch(event -> event instanceof HardwareEvent.Flushed flush
+                        && flush.agents().contains(Agent.OTHER_CPU)
+                        && flush.overlaps(written.mm(), blockStart, contPtes));
+    }
+}
