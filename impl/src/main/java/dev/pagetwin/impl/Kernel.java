@@ -18,14 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The implementation's model of the kernel's memory management. A call such as {@code kernel.reclaim.unmap(...)}
- * executes one atomic step. Fields such as {@code reclaim} are inherited from {@link KernelPaths}, and each holds the
- * steps of one <em>code path</em>. A test may replace the standard code paths, which are called the <em>reference</em>
- * paths. The inherited field {@code core} holds all state.
+ * executes one atomic step. The superclass {@link KernelPaths} has a field such as {@code reclaim} for each code path,
+ * and the field {@code core}, which holds all state. This class adds booting, inspection, consistency checks and
+ * snapshots. Not thread-safe.
  *
- * <p>This class adds booting, inspection, consistency checks and snapshots. The {@link Geometry} gives the size of the
- * machine, and the {@link Tuning} its kernel options. The <em>design</em> is the architecture's code for memory tags,
- * which the kernel calls through {@link ArchHooks}. The kernel boots with one empty address space, number 0, and with
- * swap enabled. Not thread-safe.
+ * <p>The <em>design</em> is the architecture's code for memory tags, which the kernel calls through {@link ArchHooks}.
  *
  * <p>These rules hold for the arguments of all steps:
  *
@@ -48,21 +45,28 @@ public final class Kernel extends KernelPaths {
     private final Snapshot.Writer writer = new Snapshot.Writer();
 
     /** Whether no code path is replaced. Only then may {@link #bulk()} use its optimised loops instead of the steps. */
-    private final boolean referencePaths;
+    private final boolean hasStandardPaths;
 
     private @MonotonicNonNull Bulk bulk;
 
-    /** A kernel with the reference code paths. */
+    /** Boots a kernel with the standard code paths. */
     public Kernel(Geometry geometry, Tuning tuning, ArchHooks design) {
         this(geometry, tuning, design, Paths.REFERENCE);
     }
 
-    /** A kernel with custom code paths. Takes ownership of {@code design}, which must be a fresh instance. */
+    /**
+     * Boots a kernel with one empty address space, number 0, and with swap enabled.
+     *
+     * @param geometry the size of the machine
+     * @param tuning the kernel's options
+     * @param design a fresh instance, which this kernel then owns
+     * @param paths the code paths. A test may replace some of the standard ones, {@link Paths#REFERENCE}
+     */
     public Kernel(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
         super(geometry, tuning, design, paths);
         view = new KernelView(core);
         repCheck = new RepCheck(core);
-        referencePaths = paths.isReference();
+        hasStandardPaths = paths.isReference();
         design.attach(core.tagAccess);
         // Create the first address space.
         core.mms.create(0);
@@ -84,12 +88,12 @@ public final class Kernel extends KernelPaths {
         }
     }
 
-    // ---- bulk operations
+    // ---- whole system calls, and races
 
     /** Operations that run a whole system call at once, instead of step by step. Always the same instance. */
     public Bulk bulk() {
         if (bulk == null) {
-            bulk = new Bulk(this, core, referencePaths);
+            bulk = new Bulk(this, core, hasStandardPaths);
         }
         return bulk;
     }
@@ -106,7 +110,7 @@ public final class Kernel extends KernelPaths {
         return OtherCpu.of(core.mms.tables(), access, mm, Ids.vpn(va), beforeWrite, number);
     }
 
-    // ---- inspection
+    // ---- inspection and test controls
 
     /** A live, read-only view of the state. Always the same instance. */
     public KernelView view() {
@@ -145,7 +149,7 @@ public final class Kernel extends KernelPaths {
         core.designState = state;
     }
 
-    /** The kernel services that the arch hooks call, such as reading and writing tags. */
+    /** The kernel services that the design calls, such as reading and writing tags. */
     public TagAccess tagAccess() {
         return core.tagAccess;
     }
@@ -156,6 +160,16 @@ public final class Kernel extends KernelPaths {
         core.mms.tables().setListener(listener);
         core.storage.setListener(listener);
     }
+
+    /**
+     * Acts like memory pressure on tag storage, the memory for MTE tags: each block of it that holds no tags becomes
+     * available for data again. If the design keeps such a block, {@code report} gets a description of that block.
+     */
+    public void reclaimTagStorage(Consumer<String> report) {
+        core.storage.reclaimIdleBlocks(report);
+    }
+
+    // ---- consistency checks
 
     /**
      * Checks that the kernel's data structures agree with each other (the representation invariant):
@@ -188,19 +202,25 @@ public final class Kernel extends KernelPaths {
         repCheck.checkCounts();
     }
 
+    // ---- snapshots
+
     /**
-     * Whether {@link #snapshot} is supported: the arch hooks can save their state, and there are at most 2^26 tag bytes
+     * Whether {@link #snapshot} is supported: the design can save its state, and there are at most 2^26 tag bytes
      * and 2^26 PTEs. A snapshot stores every value, so a larger snapshot would be too slow.
      */
     public boolean canSnapshot() {
+        return core.designState.canSave() && !isTooLargeForSnapshot();
+    }
+
+    private boolean isTooLargeForSnapshot() {
         Geometry geometry = core.geometry;
         long tagBytes = (long) geometry.frames() * geometry.tagBytes();
         long ptes = (long) geometry.mms() * geometry.vas();
-        return core.designState.canSave() && tagBytes <= MAX_SNAPSHOT_ELEMENTS && ptes <= MAX_SNAPSHOT_ELEMENTS;
+        return tagBytes > MAX_SNAPSHOT_ELEMENTS || ptes > MAX_SNAPSHOT_ELEMENTS;
     }
 
     /**
-     * Captures the exact state, including the state of the arch hooks.
+     * Captures the exact state, including the state of the design.
      *
      * @throws UnsupportedOperationException unless {@link #canSnapshot}
      */
@@ -212,8 +232,7 @@ public final class Kernel extends KernelPaths {
     /**
      * Like {@link #snapshot()}, but returns {@code earlier} itself if the state equals it, which avoids a new copy.
      *
-     * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
-     *     state
+     * @throws UnsupportedOperationException unless {@link #canSnapshot}
      */
     public Snapshot snapshot(Snapshot earlier) {
         save();
@@ -223,8 +242,7 @@ public final class Kernel extends KernelPaths {
     /**
      * Whether {@link #snapshot} would equal the given snapshot.
      *
-     * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
-     *     state
+     * @throws UnsupportedOperationException unless {@link #canSnapshot}
      */
     public boolean isAt(Snapshot snapshot) {
         // snapshot(earlier) returns the very same object if the state equals it.
@@ -233,11 +251,11 @@ public final class Kernel extends KernelPaths {
 
     /** Writes the whole state to {@link #writer}. */
     private void save() {
-        // This test is only for the size. If the design cannot save its state, designState.save() throws instead.
-        if (core.designState.canSave() && !canSnapshot()) {
+        // A design that cannot save its state throws its own exception below, whatever the size.
+        if (core.designState.canSave() && isTooLargeForSnapshot()) {
             throw new UnsupportedOperationException("the kernel is too large for a snapshot");
         }
-        long[] design = core.designState.save();
+        long[] designState = core.designState.save();
         core.frames.save(writer);
         core.swap.save(writer);
         core.cache.save(writer);
@@ -245,11 +263,11 @@ public final class Kernel extends KernelPaths {
         core.calls.save(writer);
         core.storage.save(writer);
         core.tagAccess.buffers().save(writer);
-        writer.put(design);
+        writer.put(designState);
     }
 
     /**
-     * Restores a snapshot of this kernel, or of another kernel with the same geometry, arch hooks and kind of listener.
+     * Restores a snapshot of this kernel, or of another kernel with the same geometry, design and kind of listener.
      */
     public void restore(Snapshot snapshot) {
         Snapshot.Reader reader = new Snapshot.Reader(snapshot);
@@ -259,16 +277,7 @@ public final class Kernel extends KernelPaths {
         core.mms.load(reader);
         core.calls.load(reader);
         core.storage.load(reader);
-        // This also reads the design's state, which comes last.
+        // The buffers also load the design's state, because the design allocates its tag buffers again as it loads.
         core.tagAccess.buffers().restore(core.designState, reader);
-    }
-
-    /**
-     * Takes back for data all tag storage that holds no tags, as memory pressure would. Tag storage is the memory for
-     * MTE tags, which is reserved in blocks. If the design keeps a block although it is unused, {@code report} gets a
-     * description of that block.
-     */
-    public void reclaimTagStorage(Consumer<String> report) {
-        core.storage.reclaimIdleBlocks(report);
     }
 }

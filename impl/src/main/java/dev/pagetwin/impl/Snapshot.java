@@ -65,20 +65,20 @@ public final class Snapshot {
         /** The position of the next byte in its word, in bits. {@code Long.SIZE} means that a new word must begin. */
         private int shift = Long.SIZE;
 
-        public void put(long[] part) {
-            for (long value : part) {
+        public void put(long[] values) {
+            for (long value : values) {
                 putLong(value);
             }
         }
 
-        public void put(int[] part) {
-            for (int value : part) {
+        public void put(int[] values) {
+            for (int value : values) {
                 putInt(value);
             }
         }
 
-        public void put(byte[] part) {
-            for (byte value : part) {
+        public void put(byte[] values) {
+            for (byte value : values) {
                 putByte(value);
             }
         }
@@ -152,21 +152,21 @@ public final class Snapshot {
             this.words = from.words;
         }
 
-        public void get(long[] part) {
-            for (int i = 0; i < part.length; i++) {
-                part[i] = words[next++];
+        public void get(long[] values) {
+            for (int i = 0; i < values.length; i++) {
+                values[i] = words[next++];
             }
         }
 
-        public void get(int[] part) {
-            for (int i = 0; i < part.length; i++) {
-                part[i] = getInt();
+        public void get(int[] values) {
+            for (int i = 0; i < values.length; i++) {
+                values[i] = getInt();
             }
         }
 
-        public void get(byte[] part) {
-            for (int i = 0; i < part.length; i++) {
-                part[i] = getByte();
+        public void get(byte[] values) {
+            for (int i = 0; i < values.length; i++) {
+                values[i] = getByte();
             }
         }
 

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /**
- * An int array whose elements mostly have a default value. A short array has the <em>dense</em> form, a plain
- * {@code int[]}. A long array has the <em>sparse</em> form, a hash map of the non-default values.
+ * An int array whose elements mostly have a default value. An array with few elements has the <em>dense</em> form, a
+ * plain {@code int[]}. A larger array has the <em>sparse</em> form, a hash map of the non-default values.
  * {@code SparseIntArrayTest} checks that both forms behave the same.
  */
 public final class SparseIntArray {
@@ -25,7 +25,7 @@ public final class SparseIntArray {
     /** The non-default elements by index, in the sparse form. */
     private final IntIntHashMap map = new IntIntHashMap();
 
-    /** The number of non-default values. In the dense form only, it is {@code UNKNOWN} from a copy until a recount. */
+    /** The number of non-default values. After {@link #copy} in the dense form, it is {@code UNKNOWN}. */
     private int nonDefaults;
 
     public SparseIntArray(int length, int defaultValue) {
@@ -129,16 +129,19 @@ public final class SparseIntArray {
 
     /** Writes 0 if all elements have the default value. Otherwise writes 1, and then every element. */
     public void save(Snapshot.Writer out) {
-        boolean empty = isAllDefault();
-        out.putInt(empty ? 0 : 1);
-        for (int i = 0; !empty && i < length; i++) {
+        if (isAllDefault()) {
+            out.putInt(0);
+            return;
+        }
+        out.putInt(1);
+        for (int i = 0; i < length; i++) {
             out.putInt(get(i));
         }
     }
 
     public void load(Snapshot.Reader in) {
-        boolean empty = in.getInt() == 0;
-        if (empty) {
+        boolean allDefault = in.getInt() == 0;
+        if (allDefault) {
             clear(0, length);
             return;
         }

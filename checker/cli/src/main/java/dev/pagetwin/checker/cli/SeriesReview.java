@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.reviews.Review;
 import dev.pagetwin.checker.reviews.ReviewAnswerer;
 import dev.pagetwin.checker.reviews.ReviewAnswerer.Answer;
+import dev.pagetwin.checker.reviews.report.AnswerText;
 import dev.pagetwin.checker.reviews.report.ReviewReport;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +55,7 @@ final class SeriesReview {
         });
         // A search stops at the first bug. So some questions were answered on a copy of the series in which the known
         // bugs are fixed. The footnote says which.
-        printUnlessInterrupted(ReviewReport.fixedSeriesFootnote(review, /* pass= */ "PASS"));
+        printUnlessInterrupted(AnswerText.fixedSeriesFootnote(review, /* pass= */ "PASS"));
         return answers;
     }
 
@@ -78,7 +79,7 @@ final class SeriesReview {
         // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
         boolean isConclusive = answer.counterexample() != null || answer.isComplete();
         if (!session.isInterrupted() || isConclusive) {
-            session.print(ReviewReport.answerLines(subject, answer, session.colours()));
+            session.print(AnswerText.answerLines(subject, answer, session.colours()));
         }
     }
 

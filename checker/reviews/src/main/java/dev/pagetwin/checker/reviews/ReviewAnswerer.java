@@ -68,6 +68,11 @@ public final class ReviewAnswerer {
         public boolean isComplete() {
             return incompleteBecause == null;
         }
+
+        /** Whether there is a counterexample. */
+        public boolean foundBug() {
+            return counterexample != null;
+        }
     }
 
     /**

@@ -8,13 +8,7 @@ import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.ObjectInputStream;
-import java.io.ObjectOutputStream;
-import java.io.ObjectStreamClass;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -23,7 +17,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.apache.hadoop.fs.Path;
-import org.apache.spark.SparkException;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -33,16 +26,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * jobs, such as random tests, as one Spark task each.
  *
  * <p>A search divides the model's states by their hashes into a fixed number of <em>partitions</em>. A <em>shard</em>
- * is a range of partitions that one Spark task works on. A search may start with one shard, and split it as it grows.
+ * is a range of partitions that one Spark task works on; {@code SparkSearch} calls it a slice. A search may start with
+ * one shard, and split it as it grows.
  */
 final class SparkCluster implements SearchCluster {
     /**
-     * The minimum number of partitions. The partitions affect which counterexample a search reports. So the search
-     * without Spark uses the same number, and both report the same counterexample.
+     * The number of partitions, unless the user asks for more shards than this. The number affects which counterexample
+     * a search reports, so the search without Spark uses the same number.
      */
-    private static final int MIN_PARTITIONS = 64;
+    private static final int DEFAULT_PARTITIONS = 64;
 
-    private static final int MAX_PARTITIONS = 1 << 12;
+    /** The most shards that the user may ask for. */
+    private static final int SHARD_LIMIT = 1 << 12;
 
     /**
      * The number of shards for each thread, if Spark runs locally. The search is breadth first, and all tasks must
@@ -52,8 +47,8 @@ final class SparkCluster implements SearchCluster {
 
     private final JavaSparkContext spark;
 
-    /** Whether a search writes checkpoints to a directory, and how often. */
-    private final SparkSearch.Safety safety;
+    /** The minimum time between two checkpoints of a search. */
+    private final Duration checkpointInterval;
 
     /** The directory for checkpoints, or null if there is none. */
     private final @Nullable Path directory;
@@ -68,7 +63,7 @@ final class SparkCluster implements SearchCluster {
 
     /**
      * A task fails if it finds that the user's code cannot be tested. Spark retries a failed task, and a retry that
-     * passes would hide the failure. This listener remembers the failure, and its {@code check} throws it.
+     * passes would hide the failure. This listener remembers the failure, so that it can be thrown later.
      */
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
@@ -80,21 +75,25 @@ final class SparkCluster implements SearchCluster {
             throws ClusterException {
         this.spark = spark;
         spark.sc().addSparkListener(refusedTasks);
-        Duration checkpointInterval = options.checkpointInterval();
-        this.safety = new SparkSearch.Safety(
-                /* reliable= */ directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
+        Duration interval = options.checkpointInterval();
+        this.checkpointInterval = interval == null ? Duration.ZERO : interval;
         this.directory = directory;
-        int defaultShards = local
-                ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), MIN_PARTITIONS)
-                : MIN_PARTITIONS;
         boolean userGaveShards = options.shards() > 0;
-        this.maxShards = userGaveShards ? options.shards() : defaultShards;
+        this.maxShards = userGaveShards ? options.shards() : defaultMaxShards(spark, local);
         this.initialShards = userGaveShards ? maxShards : 1;
         // Each shard needs at least one partition.
-        this.partitions = Math.max(MIN_PARTITIONS, roundUpToPowerOfTwo(maxShards));
-        if (maxShards > MAX_PARTITIONS) {
-            throw new ClusterException("--shards: found " + maxShards + ", expected at most " + MAX_PARTITIONS);
+        this.partitions = Math.max(DEFAULT_PARTITIONS, roundUpToPowerOfTwo(maxShards));
+        if (maxShards > SHARD_LIMIT) {
+            throw new ClusterException("--shards: found " + maxShards + ", expected at most " + SHARD_LIMIT);
         }
+    }
+
+    private static int defaultMaxShards(JavaSparkContext spark, boolean local) {
+        if (!local) {
+            return DEFAULT_PARTITIONS;
+        }
+        int threads = spark.defaultParallelism();
+        return Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * threads), DEFAULT_PARTITIONS);
     }
 
     private static int roundUpToPowerOfTwo(int number) {
@@ -118,12 +117,13 @@ final class SparkCluster implements SearchCluster {
     @Override
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
-            Workers.Order description = new Workers.Order(UUID.randomUUID(), source, partitions, initialShards);
-            SearchResult result = new SparkSearch(spark, description, maxShards, safety).run(observer);
+            SearchDescription description = new SearchDescription(UUID.randomUUID(), source, partitions, initialShards);
+            Checkpointer checkpointer = new Checkpointer(/* hasDirectory= */ directory != null, checkpointInterval);
+            SearchResult result = new SparkSearch(spark, description, maxShards, checkpointer).run(observer);
             refusedTasks.check(spark);
             return result;
         } catch (Exception e) {
-            throw toIOExceptionOrRethrow(e);
+            throw SparkFailures.toIOExceptionOrRethrow(e);
         }
     }
 
@@ -133,25 +133,25 @@ final class SparkCluster implements SearchCluster {
      */
     @Override
     public <T extends Serializable> List<T> run(List<? extends Job<T>> jobs) throws IOException {
-        List<byte[]> packed = new ArrayList<>();
+        List<byte[]> serialisedJobs = new ArrayList<>();
         for (Job<T> job : jobs) {
-            packed.add(serialise(job));
+            serialisedJobs.add(SerialisedJobs.serialise(job));
         }
         try {
             List<T> results = new ArrayList<>();
             // One task for each job. Spark needs at least one task, even without jobs.
-            int tasks = Math.max(1, packed.size());
-            List<byte[]> answers =
-                    spark.parallelize(packed, tasks).map(SparkCluster::runJob).collect();
-            for (byte[] answer : answers) {
+            int tasks = Math.max(1, serialisedJobs.size());
+            List<byte[]> serialisedResults =
+                    spark.parallelize(serialisedJobs, tasks).map(SerialisedJobs::run).collect();
+            for (byte[] bytes : serialisedResults) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
-                T result = (T) deserialise(answer);
+                T result = (T) SerialisedJobs.deserialise(bytes);
                 results.add(result);
             }
             refusedTasks.check(spark);
             return results;
         } catch (Exception e) {
-            throw toIOExceptionOrRethrow(e);
+            throw SparkFailures.toIOExceptionOrRethrow(e);
         }
     }
 
@@ -171,85 +171,6 @@ final class SparkCluster implements SearchCluster {
     @Override
     public Callback callback(UnaryOperator<String> handler) {
         return Callbacks.open(handler);
-    }
-
-    /**
-     * Runs a job on an executor. Jobs and results are sent as byte arrays, so that {@link ApplicationObjectStream}
-     * deserialises them with pagetwin's class loader.
-     */
-    private static byte[] runJob(byte[] job) {
-        return serialise(((Job<?>) deserialise(job)).run());
-    }
-
-    private static byte[] serialise(Object object) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
-            out.writeObject(object);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
-    }
-
-    private static Object deserialise(byte[] bytes) {
-        try (ObjectInputStream in = new ApplicationObjectStream(new ByteArrayInputStream(bytes))) {
-            return in.readObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } catch (ClassNotFoundException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
-    /** Resolves classes from the application jar, which executors receive after they start. */
-    private static final class ApplicationObjectStream extends ObjectInputStream {
-        private ApplicationObjectStream(InputStream in) throws IOException {
-            super(in);
-        }
-
-        /** @throws ClassNotFoundException if pagetwin's class loader lacks the class */
-        @Override
-        protected Class<?> resolveClass(ObjectStreamClass described) throws ClassNotFoundException {
-            return Class.forName(described.getName(), /* initialize= */ false, SparkCluster.class.getClassLoader());
-        }
-    }
-
-    /**
-     * Turns the failure of a Spark job into the exception to throw. Spark wraps what a task throws, so this method
-     * looks through the causes:
-     *
-     * <ul>
-     *   <li>A {@code ClusterException} is returned as it is.
-     *   <li>An unchecked exception from pagetwin's own code is thrown again.
-     *   <li>A failure of Spark itself is returned as a {@code ClusterException} with a one-line message.
-     * </ul>
-     *
-     * <p>The parameter is any {@code Exception} because Spark is written in Scala, which does not declare checked
-     * exceptions.
-     */
-    private static IOException toIOExceptionOrRethrow(Exception e) {
-        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-            if (cause instanceof ClusterException known) {
-                return known;
-            }
-            // A wrapper around a ClusterException is skipped: the next iteration returns that ClusterException.
-            if (cause instanceof RuntimeException own && !(own.getCause() instanceof ClusterException) && isOurs(own)) {
-                throw own;
-            }
-        }
-        if (e instanceof SparkException || e instanceof IOException) {
-            return new ClusterException("the cluster job failed: " + SparkEngine.firstLine(e));
-        }
-        if (e instanceof RuntimeException unchecked) {
-            throw unchecked;
-        }
-        return new IOException(e);
-    }
-
-    /** Whether pagetwin's own code has thrown the exception. */
-    private static boolean isOurs(RuntimeException e) {
-        StackTraceElement[] trace = e.getStackTrace();
-        return trace.length > 0 && trace[0].getClassName().startsWith("dev.pagetwin.");
     }
 
     /** @throws UncheckedIOException if the checkpoint directory cannot be deleted; Spark is stopped anyway */

@@ -46,7 +46,7 @@ public final class SparkEngine implements ClusterProvider {
     private static final String EXECUTOR_WAIT_SETTING = "spark.scheduler.maxRegisteredResourcesWaitingTime";
 
     /** Default Spark settings; the user can override them. */
-    private static final Map<String, String> SETTINGS = Map.of(
+    private static final Map<String, String> DEFAULT_SETTINGS = Map.of(
             "spark.app.name", "pagetwin",
             "spark.ui.enabled", "false",
             "spark.log.level", "OFF",
@@ -85,17 +85,17 @@ public final class SparkEngine implements ClusterProvider {
         }
         checkReachable(master);
         JavaSparkContext spark = open(conf, master);
-        boolean opened = false;
+        boolean connected = false;
         try {
             if (!isLocal(master)) {
                 checkExecutors(spark, master);
             }
             SparkCluster cluster =
                     new SparkCluster(spark, options, isLocal(master), createCheckpointDirectory(spark, options));
-            opened = true;
+            connected = true;
             return cluster;
         } finally {
-            if (!opened) {
+            if (!connected) {
                 spark.stop();
             }
         }
@@ -109,32 +109,32 @@ public final class SparkEngine implements ClusterProvider {
     private static SparkConf configuration(ClusterOptions options) throws ClusterException {
         SparkConf conf = new SparkConf();
         options.conf().forEach(conf::set);
-        SETTINGS.forEach(conf::setIfMissing);
+        DEFAULT_SETTINGS.forEach(conf::setIfMissing);
         // The Callbacks plugin lets jobs call back into this process. Put it in front of the user's plugins.
         conf.set("spark.plugins", Callbacks.class.getName() + "," + conf.get("spark.plugins", ""));
-        String master = options.master();
-        if (master != null) {
-            conf.setMaster(master);
+        String usersMaster = options.master();
+        if (usersMaster != null) {
+            conf.setMaster(usersMaster);
         }
         conf.setIfMissing("spark.master", DEFAULT_MASTER);
-        String url = conf.get("spark.master");
+        String master = conf.get("spark.master");
         // If the master is on this machine, the driver need only listen on the loopback address.
-        if (isLocal(url) || url.startsWith("spark://127.0.0.1:")) {
+        if (isLocal(master) || master.startsWith("spark://127.0.0.1:")) {
             conf.setIfMissing("spark.driver.host", "127.0.0.1");
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1");
         }
-        if (isLocal(url)) {
+        if (isLocal(master)) {
             // Local shuffle output is read back immediately and never crosses the network.
             conf.setIfMissing("spark.shuffle.compress", "false");
-        } else if (ownJar().endsWith(".jar")) {
+        } else if (ownCodeLocation().endsWith(".jar")) {
             // Send pagetwin's jar to the remote executors. A directory of classes cannot be sent.
-            conf.setIfMissing("spark.jars", ownJar());
+            conf.setIfMissing("spark.jars", ownCodeLocation());
         }
         return conf;
     }
 
     /** The path of the jar or directory that contains this class, or "" if it is unknown. */
-    private static String ownJar() throws ClusterException {
+    private static String ownCodeLocation() throws ClusterException {
         CodeSource source = SparkEngine.class.getProtectionDomain().getCodeSource();
         if (source == null) {
             return "";

@@ -16,29 +16,45 @@ import scala.Tuple2;
  * one slice, so a function reads only one element from its iterator of slices.
  *
  * <p>Slices send each other the new states in messages. A message travels as a pair: its address, which names the
- * receiving slice, and its content, a {@code long[]}. A {@link Workers.Order} describes the search that a task works
- * for. The computing is done by a {@link SliceWorker}, which is costly to create, so tasks borrow it from a pool.
+ * receiving slice, and its content, a {@code long[]}. The computing is done by a {@link SliceWorker}, which is costly
+ * to create, so tasks borrow it from the {@link TaskCache}.
  */
 final class Tasks {
     private Tasks() {}
 
-    static Tuple2<Long, long[]> pair(ShuffleMessage message) {
+    static Tuple2<Long, long[]> toPair(ShuffleMessage message) {
         return new Tuple2<>(message.address(), message.words());
+    }
+
+    /** Turns pairs back into messages, lazily. */
+    private static Iterator<ShuffleMessage> toMessages(Iterator<Tuple2<Long, long[]>> pairs) {
+        return new Iterator<>() {
+            @Override
+            public boolean hasNext() {
+                return pairs.hasNext();
+            }
+
+            @Override
+            public ShuffleMessage next() {
+                Tuple2<Long, long[]> pair = pairs.next();
+                return new ShuffleMessage(pair._1(), pair._2());
+            }
+        };
     }
 
     /**
      * Computes the successors of a slice's newest states, and returns them lazily as messages. Once Spark has read the
      * last message, the borrowed worker is released.
      */
-    record Expand(Workers.Order order, int level) implements PairFlatMapFunction<Iterator<Slice>, Long, long[]> {
+    record Expand(SearchDescription search, int level) implements PairFlatMapFunction<Iterator<Slice>, Long, long[]> {
         private static final long serialVersionUID = 1L;
 
         @Override
         public Iterator<Tuple2<Long, long[]>> call(Iterator<Slice> slices) {
-            SliceWorker worker = Workers.borrow(order);
+            SliceWorker worker = TaskCache.borrowWorker(search);
             Slice slice = slices.next();
             // Remembers the states that this slice has already sent, so that they need not be sent again.
-            SentKeys sent = Workers.takeSent(order, worker, slice.number(), level);
+            SentKeys sent = TaskCache.borrowSentKeys(search, worker, slice.number(), level);
             Iterator<ShuffleMessage> messages = worker.expand(slice, level, sent);
             return new Iterator<>() {
                 private boolean released;
@@ -52,40 +68,29 @@ final class Tasks {
                         return true;
                     }
                     released = true;
-                    Workers.release(order, sent);
-                    Workers.release(order, worker);
+                    TaskCache.releaseSentKeys(search, sent);
+                    TaskCache.releaseWorker(search, worker);
                     return false;
                 }
 
                 @Override
                 public Tuple2<Long, long[]> next() {
-                    return pair(messages.next());
+                    return toPair(messages.next());
                 }
             };
         }
     }
 
     /** Builds the next version of a slice, by adding the states in the messages that it has received. */
-    record Accept(Workers.Order order)
+    record Accept(SearchDescription search)
             implements FlatMapFunction2<Iterator<Slice>, Iterator<Tuple2<Long, long[]>>, Slice> {
         private static final long serialVersionUID = 1L;
 
         @Override
         public Iterator<Slice> call(Iterator<Slice> slices, Iterator<Tuple2<Long, long[]>> arrived) {
-            SliceWorker worker = Workers.borrow(order);
-            Slice next = worker.accept(slices.next(), new Iterator<>() {
-                @Override
-                public boolean hasNext() {
-                    return arrived.hasNext();
-                }
-
-                @Override
-                public ShuffleMessage next() {
-                    Tuple2<Long, long[]> pair = arrived.next();
-                    return new ShuffleMessage(pair._1(), pair._2());
-                }
-            });
-            Workers.release(order, worker);
+            SliceWorker worker = TaskCache.borrowWorker(search);
+            Slice next = worker.accept(slices.next(), toMessages(arrived));
+            TaskCache.releaseWorker(search, worker);
             return List.of(next).iterator();
         }
     }

@@ -17,16 +17,15 @@ import java.util.function.Supplier;
  *
  * <p>A {@link Policy} chooses from three free lists: ordinary memory, CMA and tag storage. Some policies keep tag
  * storage on the CMA list instead of its own list. The policies also differ in when an allocation takes a frame of tag
- * storage. {@code memory().firstFree(filter, lists)} finds the first frame on the lists that passes the filter. If
- * there is no such frame, the resulting {@code Choice} is <em>refused</em>.
+ * storage.
  */
 final class Policies {
     /** A factory for each policy, in the order of the review. Each model kernel needs its own instance of a policy. */
     public static final List<Supplier<Policy>> ALL = List.of(
-            FreeLists::new,
+            FreeListsPolicy::new,
             () -> new Zone("zone", "a separate zone, preferred for untagged allocations"),
-            () -> new Node("numa", "a CPU-less node, the last fallback for any allocation"),
-            () -> new LastResort("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
+            () -> new NumaNode("numa", "a CPU-less node, the last fallback for any allocation"),
+            () -> new StorageLast("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
             () -> new TaggedOutsideCma("cma-separate", "CMA, and no tagged page in any CMA"),
             () -> new InCma("cma-shared", "CMA, with separate free lists of ordinary CMA for tagged pages"),
             () -> new PutBack("cma-put-back", "CMA; a frame that cannot be tagged goes to the end of the list"),
@@ -35,84 +34,9 @@ final class Policies {
 
     private Policies() {}
 
-    /**
-     * Keeps tagged and untagged pages apart, so that few blocks are needed for tags. A frame's block is the block that
-     * stores its tags, or, for a frame of tag storage, the block in which it lies. The proposal sorts the free frames
-     * into three {@code free_area}s, by the state of their block: it holds tags, it serves only untagged pages, or it
-     * is entirely free. This class does not store those areas, but finds their frames by filtering the free lists.
-     */
-    private static final class FreeLists extends Policy {
-        FreeLists() {
-            super("free-lists", "separate free lists: tagged, untagged, and whole tag blocks with their data");
-        }
-
-        @Override
-        protected boolean hasSeparateStorageList() {
-            return true;
-        }
-
-        @Override
-        public Choice chooseFrame(boolean tagged) {
-            return tagged ? chooseTagged(ANY_FRAME) : chooseUntagged();
-        }
-
-        /**
-         * Chooses a frame for a tagged page, among the frames that pass the filter. In order of preference, the frame's
-         * block already holds tags, is entirely free, or holds no data to migrate. The last resort is any other frame.
-         */
-        private Choice chooseTagged(FrameFilter filter) {
-            PolicyMemory memory = memory();
-            FreeList[] lists = {memory.ordinary(), memory.cma()};
-            Choice choice =
-                    memory.firstFree(frame -> filter.fits(frame) && memory.holdsTags(memory.blockOf(frame)), lists);
-            if (choice.isRefused()) {
-                choice = memory.firstFree(frame -> filter.fits(frame) && isEntirelyFree(memory.blockOf(frame)), lists);
-            }
-            if (choice.isRefused()) {
-                choice = memory.firstFree(
-                        frame -> filter.fits(frame) && memory.canBeTaggedWithoutMigration(frame), lists);
-            }
-            return choice.isRefused() ? memory.firstFree(filter, lists) : choice;
-        }
-
-        /** Prefers a frame whose block is already in use for untagged pages only. */
-        private Choice chooseUntagged() {
-            FreeList[] lists = {memory().storage(), memory().ordinary(), memory().cma()};
-            Choice partlyUsed = memory().firstFree(this::isInBlockOfUntaggedPages, lists);
-            // Otherwise the untagged page takes any frame, and tries tag storage first.
-            return partlyUsed.isRefused() ? memory().firstFree(ANY_FRAME, lists) : partlyUsed;
-        }
-
-        private boolean isInBlockOfUntaggedPages(@PfnNo int frame) {
-            @PfnNo int block = memory().blockOf(frame);
-            return !memory().holdsTags(block) && !isEntirelyFree(block);
-        }
-
-        /** Whether the block's own frames are free, and also all frames whose tags the block stores. */
-        private boolean isEntirelyFree(@PfnNo int block) {
-            for (int i = 0; i < memory().frameCount(); i++) {
-                if (memory().blockOf(Ids.pfn(i)) == block && !memory().isFree(Ids.pfn(i))) {
-                    return false;
-                }
-            }
-            return true;
-        }
-
-        @Override
-        public Choice chooseMigrationTarget(boolean tagged) {
-            if (tagged) {
-                Choice withoutMigration = chooseTagged(memory()::canBeTaggedWithoutMigration);
-                if (!withoutMigration.isRefused()) {
-                    return withoutMigration;
-                }
-            }
-            return super.chooseMigrationTarget(tagged);
-        }
-    }
-
     /** Keeps tag storage on its own list: the last fallback for untagged allocations, never used for tagged ones. */
-    private static class LastResort extends Policy {
-        LastResort(String name, String description) {
+    private static class StorageLast extends Policy {
+        StorageLast(String name, String description) {
             super(name, description);
         }
 
@@ -124,14 +48,15 @@ final class Policies {
         @Override
         public Choice chooseFrame(boolean tagged) {
             Choice outsideStorage = memory().firstFree(ANY_FRAME, memory().ordinaryAndCma());
-            return outsideStorage.isRefused() && !tagged
-                    ? memory().firstFree(ANY_FRAME, memory().storage())
-                    : outsideStorage;
+            if (outsideStorage.isRefused() && !tagged) {
+                return memory().firstFree(ANY_FRAME, memory().storage());
+            }
+            return outsideStorage;
         }
     }
 
     /** Reserves all blocks for tags at boot, so that tag storage never holds data. */
-    private static final class ReservedAtBoot extends LastResort {
+    private static final class ReservedAtBoot extends StorageLast {
         ReservedAtBoot(String name, String description) {
             super(name, description);
         }
@@ -146,15 +71,20 @@ final class Policies {
      * Makes tag storage the highest memory zone. Untagged allocations try it first, as movable allocations prefer the
      * highest zone. Tagged allocations skip it.
      */
-    private static final class Zone extends LastResort {
+    private static final class Zone extends StorageLast {
         Zone(String name, String description) {
             super(name, description);
         }
 
         @Override
         public Choice chooseFrame(boolean tagged) {
-            Choice inStorage = tagged ? Choice.REFUSED : memory().firstFree(ANY_FRAME, memory().storage());
-            return inStorage.isRefused() ? super.chooseFrame(tagged) : inStorage;
+            if (!tagged) {
+                Choice inStorage = memory().firstFree(ANY_FRAME, memory().storage());
+                if (!inStorage.isRefused()) {
+                    return inStorage;
+                }
+            }
+            return super.chooseFrame(tagged);
         }
     }
 
@@ -162,8 +92,8 @@ final class Policies {
      * Makes tag storage a NUMA node without CPUs. A node's distance is only a preference, so even a tagged allocation
      * falls back to tag storage, where its page cannot be tagged.
      */
-    private static final class Node extends LastResort {
-        Node(String name, String description) {
+    private static final class NumaNode extends StorageLast {
+        NumaNode(String name, String description) {
             super(name, description);
         }
 
@@ -192,7 +122,8 @@ final class Policies {
 
         @Override
         public Choice chooseFrame(boolean tagged) {
-            return memory().firstFree(frame -> !tagged || !memory().isStorage(frame), memory().ordinaryAndCma());
+            FrameFilter outsideStorage = frame -> !memory().isStorage(frame);
+            return memory().firstFree(tagged ? outsideStorage : ANY_FRAME, memory().ordinaryAndCma());
         }
     }
 
@@ -245,11 +176,12 @@ final class Policies {
             for (FreeList list : memory().ordinaryAndCma()) {
                 for (int left = list.size(); left > 0; left--) {
                     @PfnNo int frame = Ids.pfn(list.at(0));
-                    // A frame stays on its list while it is reserved for tags, but it is not available then.
-                    boolean canAllocate = memory().isAvailable(frame);
-                    framesScanned += canAllocate ? 1 : 0;
-                    if (canAllocate && !memory().isStorage(frame)) {
-                        return new Choice(frame, framesScanned);
+                    // A frame that is reserved for tags stays on its list, but does not count as scanned.
+                    if (memory().isAvailable(frame)) {
+                        framesScanned++;
+                        if (!memory().isStorage(frame)) {
+                            return new Choice(frame, framesScanned);
+                        }
                     }
                     list.remove(frame);
                     list.addLast(frame);

@@ -12,8 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides which free frame an allocation gets, as {@code get_page_from_freelist} does for movable order-0 pages. The
- * subclasses in {@link Policies} are the proposals for dynamic tag storage. There, <em>tag storage</em> (the memory for
- * MTE tags) may hold data pages while no tags need it. Before a page can be tagged, the block of tag storage for its
+ * subclasses in {@link Policies} are the proposals for a patch series that lends <em>tag storage</em> (the memory for
+ * MTE tags) to data pages while no tags need it. Before a page can be tagged, the block of tag storage for its
  * tags must be reserved, and any data in that block must be migrated away. A good policy makes such migrations rare.
  *
  * <p>A policy chooses from the free lists of its {@link PolicyMemory}. This base class keeps the lists up to date by
@@ -27,8 +27,8 @@ abstract class Policy {
     private final String name;
     private final String description;
 
-    /** The model kernel, once it has booted with {@link #kernelCode}. */
-    private @Nullable Core kernel;
+    /** The page allocator of the kernel that has booted with {@link #kernelCode}. Null before that. */
+    private @Nullable TrackingAllocator allocator;
 
     protected Policy(String name, String description) {
         this.name = name;
@@ -80,23 +80,66 @@ abstract class Policy {
     public abstract Choice chooseFrame(boolean tagged);
 
     /**
+     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame whose block of tag
+     * storage holds no data, since that data would have to migrate too. An untagged page prefers a frame outside tag
+     * storage.
+     */
+    public Choice chooseMigrationTarget(boolean tagged) {
+        PolicyMemory memory = memory();
+        if (tagged) {
+            Choice withoutMigration = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
+            return withoutMigration.isRefused() ? chooseFrame(/* tagged= */ true) : withoutMigration;
+        }
+        Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
+        if (!outsideStorage.isRefused()) {
+            return outsideStorage;
+        }
+        // The free frames of tag storage are on their own list or on the CMA list, depending on the policy.
+        return memory.firstFree(ANY_FRAME, memory.storage(), memory.cma());
+    }
+
+    /** The free lists from which a tagged page may be allocated, in the order in which they are tried. */
+    protected FreeList[] listsForTaggedPages() {
+        return memory().ordinaryAndCma();
+    }
+
+    /** The free lists and the state of tag storage. */
+    final PolicyMemory memory() {
+        if (allocator == null) {
+            throw new IllegalStateException("the policy is not attached to a kernel");
+        }
+        return allocator.memory();
+    }
+
+    /**
      * The code with which the kernel must boot: the standard memory management code, except that the page allocator
      * also updates this policy's free lists. Booting with it attaches the policy to that kernel.
      */
     public Paths kernelCode() {
-        return Paths.REFERENCE.with(PageAlloc.class, bootingKernel -> {
-            kernel = bootingKernel;
-            return new TrackingAllocator(bootingKernel);
-        });
+        return Paths.REFERENCE.with(PageAlloc.class, this::attachTo);
+    }
+
+    private PageAlloc attachTo(Core kernel) {
+        TrackingAllocator created = new TrackingAllocator(kernel);
+        allocator = created;
+        return created;
     }
 
     /** The kernel's page allocator, extended to mirror each allocation and free in the policy's lists. */
     private final class TrackingAllocator extends PageAlloc {
-        /** The policy's free lists. Null until the first call of {@link Policy#memory()} builds them. */
+        /** The policy's free lists. Null until they are first needed. */
         private @Nullable PolicyMemory memory;
 
         TrackingAllocator(Core k) {
             super(k);
+        }
+
+        /** The first call builds the lists. The constructor cannot, because the kernel is still booting then. */
+        PolicyMemory memory() {
+            if (memory == null) {
+                memory = PolicyMemory.listFreeFrames(k, hasSeparateStorageList());
+            }
+            return memory;
         }
 
         @Override
@@ -119,45 +162,5 @@ abstract class Policy {
         public boolean allowsTaggedAlloc(@PfnNo int frame) {
             return allowsTaggedPageInStorage() || super.allowsTaggedAlloc(frame);
         }
-    }
-
-    /**
-     * The free lists and the state of tag storage. The first call builds the lists. That cannot happen in
-     * {@link #kernelCode}, where the kernel is still being constructed.
-     */
-    final PolicyMemory memory() {
-        Core attached = kernel;
-        if (attached == null || !(attached.pages instanceof TrackingAllocator allocator)) {
-            throw new IllegalStateException("the policy is not attached to a kernel");
-        }
-        PolicyMemory memory = allocator.memory;
-        if (memory == null) {
-            memory = PolicyMemory.listFreeFrames(attached, hasSeparateStorageList());
-            allocator.memory = memory;
-        }
-        return memory;
-    }
-
-    /**
-     * Chooses a migration target ({@code alloc_migration_target}). A tagged page prefers a frame whose block of tag
-     * storage holds no data, since that data would have to migrate too. An untagged page prefers a frame outside tag
-     * storage.
-     */
-    public Choice chooseMigrationTarget(boolean tagged) {
-        PolicyMemory memory = memory();
-        if (tagged) {
-            Choice withoutMigration = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
-            return withoutMigration.isRefused() ? chooseFrame(/* tagged= */ true) : withoutMigration;
-        }
-        Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
-        // The free frames of tag storage are on their own list or on the CMA list, depending on the policy.
-        return outsideStorage.isRefused()
-                ? memory.firstFree(ANY_FRAME, memory.storage(), memory.cma())
-                : outsideStorage;
-    }
-
-    /** The free lists from which a tagged page may be allocated, in the order in which they are tried. */
-    protected FreeList[] listsForTaggedPages() {
-        return memory().ordinaryAndCma();
     }
 }

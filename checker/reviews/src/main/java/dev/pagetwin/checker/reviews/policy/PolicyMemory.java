@@ -131,8 +131,8 @@ final class PolicyMemory {
 
     /**
      * The first available frame that passes the filter, trying the lists in order; {@link Choice#REFUSED} if there is
-     * none. The filter stands for a separate free list with only such frames, so skipped frames do not count as
-     * scanned.
+     * none. Only one frame counts as scanned, because a real kernel would keep the frames that pass the filter on a
+     * list of their own.
      */
     Choice firstFree(FrameFilter filter, FreeList... lists) {
         for (FreeList list : lists) {

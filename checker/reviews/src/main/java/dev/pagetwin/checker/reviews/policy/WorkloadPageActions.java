@@ -17,6 +17,7 @@ import dev.pagetwin.spec.op.tagstorage.Storage;
 import dev.pagetwin.spec.op.vma.Madvise;
 import dev.pagetwin.spec.op.vma.Zap;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Performs what a simulated process of {@link WorkloadPrograms} does to a single page: write to it, discard it or pin
+ * Performs what a {@link SimulatedProgram} does to a single page: write to it, discard it or pin
  * it. Each of these takes one or more steps of the model, which a {@link PolicyTwin} checks against the specification.
  * This class also counts the allocations and faults that the writes cause.
  *
@@ -44,13 +45,7 @@ final class WorkloadPageActions {
 
     private final List<ShortPin> shortPins = new ArrayList<>();
 
-    private long taggedAllocations;
-    private long failedTaggedAllocations;
-    private long untaggedAllocations;
-    private long failedUntaggedAllocations;
-
-    /** The most frames that the policy has looked at for one allocation. */
-    private int maxFramesScanned;
+    private final AllocationCounts allocations = new AllocationCounts();
 
     /** The faults on a PTE whose page had no tag storage yet. */
     private long storageFaults;
@@ -114,16 +109,13 @@ final class WorkloadPageActions {
     /** Takes a write fault with the frame that the policy chooses. Returns whether the fault has mapped a page. */
     private boolean tryAllocate(MmId mm, Va va, boolean tagged) {
         Choice choice = policy.chooseFrame(tagged);
-        maxFramesScanned = Math.max(maxFramesScanned, choice.framesScanned());
-        taggedAllocations += tagged ? 1 : 0;
-        untaggedAllocations += tagged ? 0 : 1;
+        allocations.countAttempt(tagged, choice.framesScanned());
         // The frame is null if the policy has found none, and the fault then fails.
         Result result = twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice)));
         if (result instanceof Result.Ok) {
             return true;
         }
-        failedTaggedAllocations += tagged ? 1 : 0;
-        failedUntaggedAllocations += tagged ? 0 : 1;
+        allocations.countFailure(tagged);
         return false;
     }
 
@@ -144,35 +136,40 @@ final class WorkloadPageActions {
         }
     }
 
-    /**
-     * Pins a page if it is mapped writable and not yet pinned. A long-term pin ({@code FOLL_LONGTERM}) is not allowed
-     * in tag storage, so such a page is migrated out first.
-     *
-     * @param releaseTick the tick at which a short-term pin ends. A long-term pin lasts until the process exits
-     */
-    void pin(MmId mm, Va va, boolean longTerm, int releaseTick) {
-        Pte.Present entry = machine().mm(mm).present(va);
-        boolean isPinned = machine().mm(mm).pins().has(va);
-        if (entry == null || entry.waits() || entry.prot() != Prot.RW || isPinned) {
-            return;
-        }
-        if (!longTerm) {
-            // Storage.Pin is the short-term pin, which is allowed on any frame. Pin, below, is the long-term pin.
+    /** Pins a page until {@code releaseTick}, if it can be pinned. A short-term pin is allowed on any frame. */
+    void pinShortTerm(MmId mm, Va va, int releaseTick) {
+        if (canBePinned(mm, va)) {
             twin.stepMustSucceed(new Storage.Pin(mm, va, /* write= */ true));
             shortPins.add(new ShortPin(mm, va, releaseTick));
+        }
+    }
+
+    /**
+     * Pins a page until the process exits, if it can be pinned. A long-term pin ({@code FOLL_LONGTERM}) is not allowed
+     * in tag storage, so such a page is migrated out first.
+     */
+    void pinLongTerm(MmId mm, Va va) {
+        if (!canBePinned(mm, va)) {
             return;
         }
-        Result result = twin.step(new Pin(mm, va, /* write= */ true));
-        if (!isRefusedAsTagStorage(result)) {
-            return;
-        }
-        boolean moved = faults.migrateOutOfFrame(entry.page());
-        if (moved) {
-            Pte.@Nullable Present newEntry = machine().mm(mm).present(va);
-            if (newEntry != null && newEntry.prot() == Prot.RW) {
+        Pfn page = machine().mm(mm).presentAt(va).page();
+        Result firstAttempt = twin.step(new Pin(mm, va, /* write= */ true));
+        if (isRefusedAsTagStorage(firstAttempt)) {
+            boolean moved = faults.migrateOutOfFrame(page);
+            if (moved && isMappedWritable(mm, va)) {
                 twin.step(new Pin(mm, va, /* write= */ true));
             }
         }
+    }
+
+    private boolean canBePinned(MmId mm, Va va) {
+        boolean isPinned = machine().mm(mm).pins().has(va);
+        return isMappedWritable(mm, va) && !waitsForStorage(mm, va) && !isPinned;
+    }
+
+    private boolean isMappedWritable(MmId mm, Va va) {
+        Pte.@Nullable Present entry = machine().mm(mm).present(va);
+        return entry != null && entry.prot() == Prot.RW;
     }
 
     private static boolean isRefusedAsTagStorage(Result result) {
@@ -198,24 +195,8 @@ final class WorkloadPageActions {
         return twin.machine();
     }
 
-    long taggedAllocations() {
-        return taggedAllocations;
-    }
-
-    long failedTaggedAllocations() {
-        return failedTaggedAllocations;
-    }
-
-    long untaggedAllocations() {
-        return untaggedAllocations;
-    }
-
-    long failedUntaggedAllocations() {
-        return failedUntaggedAllocations;
-    }
-
-    int maxFramesScanned() {
-        return maxFramesScanned;
+    AllocationCounts allocations() {
+        return allocations;
     }
 
     long storageFaults() {

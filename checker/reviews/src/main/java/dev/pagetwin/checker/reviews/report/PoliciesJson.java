@@ -1,9 +1,6 @@
 package dev.pagetwin.checker.reviews.report;
 
 import dev.pagetwin.checker.common.report.Json;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
-import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
@@ -89,15 +86,12 @@ final class PoliciesJson {
             @Nullable String divergence,
             @Json.Inline @Nullable MetricsJson metrics) {
         static RowJson of(PolicyMeasurement row) {
-            boolean foundBug = !row.passed();
-            Verdict verdict = ModelVerdicts.judge(new Reviewed(foundBug, /* complete= */ true))
-                    .verdict();
             return new RowJson(
                     row.workload().text(),
                     row.policy(),
                     row.description(),
                     row.steps(),
-                    verdict.name(),
+                    ReviewVerdicts.ofSimulation(row).name(),
                     row.passed() ? null : PoliciesReport.verdictText(row),
                     row.passed() ? MetricsJson.of(row) : null);
         }

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
 import dev.pagetwin.checker.reviews.policy.Workload;
@@ -30,8 +29,8 @@ public record PoliciesReport(PolicyComparison comparison) {
     public Verdict verdict() {
         boolean interrupted = !comparison.isComplete();
         boolean foundBug = !comparison.passed();
-        // "complete" is false only for a search that has met a limit, and a simulation does not search.
-        return ReviewReport.verdict(interrupted, new Reviewed(foundBug, /* complete= */ true));
+        // Only a search can be incomplete, and a simulation does not search.
+        return ReviewVerdicts.ofReview(interrupted, foundBug, /* complete= */ true);
     }
 
     /** Describes the machine and the programs. */
@@ -123,12 +122,16 @@ public record PoliciesReport(PolicyComparison comparison) {
                         row.failedTaggedAllocations() + "/" + row.taggedAllocations(),
                         row.failedUntaggedAllocations() + "/" + row.untaggedAllocations(),
                         row.maxFramesScanned(),
-                        row.maxClaimAttempts() == 0 ? "-" : (Object) row.maxClaimAttempts(),
+                        numberOrDash(row.maxClaimAttempts()),
                         row.storageFaults(),
                         row.signals());
             }
         }
         return table;
+    }
+
+    private static Object numberOrDash(int number) {
+        return number == 0 ? "-" : Integer.valueOf(number);
     }
 
     private static String percent(double share) {

@@ -32,7 +32,7 @@ final class TagStorageJson {
                 report.questions().stream().map(QuestionJson::of).toList(),
                 report.grid().stream().map(RowJson::of).toList(),
                 report.race().stream()
-                        .map(row -> new RaceJson(row.handling(), ReviewReport.AnswerJson.of(row.answer())))
+                        .map(row -> new RaceJson(row.handling(), ReviewJson.AnswerJson.of(row.answer())))
                         .toList());
     }
 
@@ -56,7 +56,7 @@ final class TagStorageJson {
      *
      * @param copy what the page copy does with the tags
      */
-    private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
+    private record RaceJson(String copy, @Json.Inline ReviewJson.AnswerJson answer) {}
 
     /**
      * One example allocation of 2^order pages.
@@ -78,10 +78,7 @@ final class TagStorageJson {
         static QuestionJson of(Question question) {
             Map<String, ReservedJson> formulas = new LinkedHashMap<>();
             for (Formula formula : BlockReservation.FORMULAS) {
-                formulas.put(
-                        formula.name(),
-                        ReservedJson.of(
-                                question.reserved(formula), question.pagesPerBlock(), question.pagesPastEnd(formula)));
+                formulas.put(formula.name(), ReservedJson.inPages(question, formula));
             }
             return new QuestionJson(
                     question.question(),
@@ -116,7 +113,7 @@ final class TagStorageJson {
             for (int i = 0; i < row.reserved().size(); i++) {
                 formulas.put(
                         BlockReservation.FORMULAS.get(i).name(),
-                        ReservedJson.of(row.reserved().get(i), /* scale= */ 1, /* beyond= */ null));
+                        ReservedJson.inBlocks(row.reserved().get(i)));
             }
             return new RowJson(
                     row.regionStart(), row.pagesPerBlock(), row.order(), row.positions(), row.neededBlocks(), formulas);
@@ -135,10 +132,18 @@ final class TagStorageJson {
             int missing,
             int surplus,
             @Json.OmitNull @Nullable Integer beyond) {
-        /** @param scale the pages in a block, to count in pages; or 1, to count in blocks */
-        static ReservedJson of(Reserved reserved, int scale, @Nullable Integer beyond) {
+        static ReservedJson inBlocks(Reserved reserved) {
+            return new ReservedJson(reserved.blocks(), reserved.missing(), reserved.surplus(), /* beyond= */ null);
+        }
+
+        static ReservedJson inPages(Question question, Formula formula) {
+            Reserved reserved = question.reserved(formula);
+            int pagesPerBlock = question.pagesPerBlock();
             return new ReservedJson(
-                    reserved.blocks() * scale, reserved.missing() * scale, reserved.surplus() * scale, beyond);
+                    reserved.blocks() * pagesPerBlock,
+                    reserved.missing() * pagesPerBlock,
+                    reserved.surplus() * pagesPerBlock,
+                    question.pagesPastEnd(formula));
         }
     }
 }

@@ -33,7 +33,7 @@ class ReviewReportTest {
         ReviewReport report = new ReviewReport(review, series, List.of(), List.of(), /* interrupted= */ true);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence()).isEqualTo("interrupted, with 4 of 13 questions about adi answered");
-        assertThat(ReviewReport.answerLines("Is it?", series.get(0), Colours.PLAIN))
+        assertThat(AnswerText.answerLines("Is it?", series.get(0), Colours.PLAIN))
                 .containsExactly("  INCONCLUSIVE  Is it? (the review was interrupted)");
     }
 
