@@ -13,9 +13,9 @@ import java.util.Map;
  * C code runs in an {@link AdiSandbox}, and uses these instructions in its <em>hooks</em>: the functions that save a
  * page's tags at swap-out and restore them at swap-in.
  *
- * <p>The C code and the model divide a page differently. The C code sees one tag for each <em>block</em>, and the model
- * has one tag for each <em>granule</em>. If a page has more blocks than granules, the granules repeat. For example,
- * with 2 granules, the even blocks have the tag of granule 0, and the odd blocks have the tag of granule 1.
+ * <p>The C code has one tag for each <em>block</em> of a page, and the model has one for each <em>granule</em>. The C
+ * code needs at least 16 blocks in a page, but the model's pages may have fewer granules. The granules' tags then
+ * repeat across the blocks: if two granules have the tags 3 and 5, the C code sees 3, 5, 3, 5 and so on.
  */
 final class AdiBlockTags {
     /** The bytes that one tag covers. Real hardware has 64-byte blocks. Ours are smaller, like the model's pages. */
@@ -28,8 +28,9 @@ final class AdiBlockTags {
     static final int SCRATCH_PFN = 1 << 16;
 
     /**
-     * The fewest blocks in a page. The kernel rounds the size of a small tag buffer down, so the tags of one page must
-     * take at least {@link #BLOCK_BYTES} bytes, or the size would become zero. A byte holds two tags.
+     * The fewest blocks in a page. When {@code adi_64.c} rounds a tag buffer up to whole pages, it adds a page minus a
+     * block, and not a page minus a byte. So a buffer that is smaller than a block would get no page at all. The tags
+     * of one page must therefore fill a block, at two tags to a byte.
      */
     private static final int MIN_BLOCKS = 2 * BLOCK_BYTES;
 
@@ -81,9 +82,14 @@ final class AdiBlockTags {
         if (pfn == SCRATCH_PFN) {
             return 0;
         }
-        int granule = block % env.geometry().granules();
         env.readTags(Ids.pfn(pfn), packedTags);
-        return (byte) NibbleTags.get(packedTags, /* base= */ 0, granule);
+        return tagOfBlock(packedTags, block);
+    }
+
+    /** Picks a block's tag from the tags of a page's granules, which repeat across the blocks. */
+    private byte tagOfBlock(byte[] granuleTags, int block) {
+        int granule = block % env.geometry().granules();
+        return (byte) NibbleTags.get(granuleTags, /* base= */ 0, granule);
     }
 
     /** Records the tag, which has four bits, that the C code stores at a physical address. */
@@ -92,15 +98,14 @@ final class AdiBlockTags {
         blocks[blockOf(address)] = (byte) (tag & TAG_MASK);
     }
 
-    /** Returns the tag of each block of a page, as the model has them now. */
+    /** Returns the tag of each block of a page, as the model has them now. For the scratch page, all are 0. */
     private byte[] blockTagsInModel(int pfn) {
         int granules = env.geometry().granules();
         byte[] blocks = new byte[pageBytes(granules) / BLOCK_BYTES];
         if (pfn != SCRATCH_PFN) {
             env.readTags(Ids.pfn(pfn), packedTags);
             for (int block = 0; block < blocks.length; block++) {
-                int granule = block % granules;
-                blocks[block] = (byte) NibbleTags.get(packedTags, /* base= */ 0, granule);
+                blocks[block] = tagOfBlock(packedTags, block);
             }
         }
         return blocks;
@@ -121,29 +126,36 @@ final class AdiBlockTags {
 
     /** Copies the tags that the running hook has stored into the model. */
     void commitPendingStores() {
-        pendingBlockTags.forEach(this::writeBack);
+        pendingBlockTags.forEach(this::commitPage);
     }
 
-    /**
-     * Copies a page's new tags into the model. All blocks of one granule must have the same tag, or else the C code has
-     * made up tags. The tags of the scratch page go to {@link #scratchTags} instead, and are not checked.
-     */
-    private void writeBack(int pfn, byte[] blocks) {
-        int granules = env.geometry().granules();
-        byte[] packed = pfn == SCRATCH_PFN ? scratchTags : packedTags;
-        Arrays.fill(packed, (byte) 0);
-        for (int granule = 0; granule < granules; granule++) {
-            NibbleTags.set(packed, /* base= */ 0, granule, blocks[granule]);
-        }
+    private void commitPage(int pfn, byte[] blocks) {
         if (pfn == SCRATCH_PFN) {
-            return;
+            packGranuleTags(blocks, scratchTags);
+        } else {
+            packGranuleTags(blocks, packedTags);
+            requireRepeatingTags(blocks);
+            env.writeTags(Ids.pfn(pfn), packedTags);
         }
+    }
+
+    /** Takes one tag for each granule from the first blocks of a page, and writes them two to a byte. */
+    private void packGranuleTags(byte[] blocks, byte[] out) {
+        int granules = env.geometry().granules();
+        Arrays.fill(out, (byte) 0);
+        for (int granule = 0; granule < granules; granule++) {
+            NibbleTags.set(out, /* base= */ 0, granule, blocks[granule]);
+        }
+    }
+
+    /** The tags of each page that the C code has saved repeat, as in 3, 5, 3, 5. So 3, 5, 3, 7 comes from no page. */
+    private void requireRepeatingTags(byte[] blocks) {
+        int granules = env.geometry().granules();
         for (int block = granules; block < blocks.length; block++) {
             if (blocks[block] != blocks[block % granules]) {
                 throw new Trap("restores tags that no page had");
             }
         }
-        env.writeTags(Ids.pfn(pfn), packedTags);
     }
 
     void clearScratchPage() {

@@ -15,6 +15,7 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * Lets pagetwin's model use SPARC's own {@code adi_64.c} to save and restore the memory tags of swapped-out pages. ADI
  * (Application Data Integrity) is SPARC's memory tagging. The model calls the <em>arch hooks</em> of this class where
  * Linux would call the architecture. Each hook calls a C function, which runs as WebAssembly in an {@link AdiSandbox}.
+ * Those functions, such as "save" and "restore", are short wrappers in {@code src/main/c/adi/exports.c}.
  *
  * <p>The kernel keeps the saved tags in tag buffers. Each mm has a page of descriptors, and each descriptor assigns one
  * buffer to a range of virtual addresses.
@@ -102,8 +103,8 @@ final class AdiInC extends Adi {
     // ---- state inspection
 
     /**
-     * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. Returns false if none are
-     * saved.
+     * Writes the tags that are saved for a virtual page to {@code out}, one tag per byte. These are the tags that the
+     * page can expect at swap-in. Returns false if none are saved.
      *
      * @param mm a process that has a swap entry for the slot, or a negative number if there is none
      * @param slot the page's swap slot. It is ignored, because ADI saves tags by process and address
@@ -120,7 +121,8 @@ final class AdiInC extends Adi {
 
     /** Whether a descriptor that is in use covers this virtual page. */
     private boolean isCoveredByDescriptor(int mm, int va) {
-        for (int i = 0; i < descriptors(); i++) {
+        int descriptorCount = descriptors();
+        for (int i = 0; i < descriptorCount; i++) {
             if (readDescriptor(mm, i, DescriptorField.USERS) > 0
                     && readDescriptor(mm, i, DescriptorField.FIRST_PAGE) <= va
                     && va <= readDescriptor(mm, i, DescriptorField.LAST_PAGE)) {
@@ -141,8 +143,9 @@ final class AdiInC extends Adi {
         if (!reportsLeaks) {
             return;
         }
+        int descriptorCount = descriptors();
         for (int mm = 0; mm < env().geometry().mms(); mm++) {
-            for (int i = 0; i < descriptors(); i++) {
+            for (int i = 0; i < descriptorCount; i++) {
                 long users = readDescriptor(mm, i, DescriptorField.USERS);
                 int entries = users == 0 ? 0 : countSwapAndMigrationEntries(mm, i);
                 if (users > entries) {
@@ -178,6 +181,7 @@ final class AdiInC extends Adi {
 
     // ---- snapshots of the C code's state, with which a search returns to an earlier state
 
+    /** Returns a snapshot of the whole C state. This has nothing to do with {@link #saveTags}. */
     @Override
     public long[] save() {
         return sandbox().snapshot();

@@ -109,7 +109,8 @@ final class AdiSandbox {
     void peekSavedTags(int mm, int va, byte[] out) {
         isInspecting = true;
         blockTags.clearScratchPage();
-        heap.rollBack(() -> instance.inspect(() -> call("restore", mm, va, AdiBlockTags.SCRATCH_PFN)));
+        Runnable restoreToScratchPage = () -> call("restore", mm, va, AdiBlockTags.SCRATCH_PFN);
+        heap.rollBack(() -> instance.inspect(restoreToScratchPage));
         isInspecting = false;
         blockTags.readScratchPage(out);
     }
@@ -189,7 +190,7 @@ final class AdiSandbox {
             // Tell the coverage report that the failure of this allocation is never tested.
             coverage.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
-        // The model decides: allocTagBuffer() returns false if it wants this allocation to fail.
+        // allocTagBuffer() allocates nothing. It only asks the model whether this allocation is to succeed.
         boolean injectsFailure = allocationsMayFail && !env.allocTagBuffer();
         if (injectsFailure) {
             return Heap.NULL;

@@ -34,7 +34,7 @@ final class HeapChunks {
 
     private int liveAllocations;
 
-    /** The high-water mark: all chunks from this index on are free. */
+    /** All chunks from this index on are free. */
     private int chunksTouched;
 
     HeapChunks(Memory memory, int heapBytes) {
@@ -141,7 +141,7 @@ final class HeapChunks {
         return liveAllocations;
     }
 
-    /** The high-water mark: all chunks from this index on are free. */
+    /** All chunks from this index on are free. */
     int chunksTouched() {
         return chunksTouched;
     }

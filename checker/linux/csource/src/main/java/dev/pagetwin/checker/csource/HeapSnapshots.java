@@ -95,6 +95,7 @@ final class HeapSnapshots {
         for (int offset = 0; offset < globalsAtBoot.length; offset += Integer.BYTES) {
             int value = memory.readInt(globalsStart + offset);
             if (value != bootWord(offset)) {
+                // Saved tags, which can look like pointers, are kept in allocations. So a global may point anywhere.
                 int relocated = relocateAndQueue(value, Heap.PointerTargets.ANYWHERE);
                 append(pack(/* high= */ offset, /* low= */ relocated));
             }
@@ -132,8 +133,9 @@ final class HeapSnapshots {
         if (excessBytes <= 0) {
             return relocateAndQueue(value, pointerTargets);
         }
-        // Memory is little-endian, so the excess bytes are the high bytes of the word.
-        int ownBytesMask = -1 >>> (Byte.SIZE * excessBytes);
+        // Memory is little-endian, so the allocation's own bytes are the low ones. For 3 bytes the mask is 0x00ffffff.
+        int ownBytes = allocationBytes - offset;
+        int ownBytesMask = (1 << (Byte.SIZE * ownBytes)) - 1;
         return value & ownBytesMask;
     }
 

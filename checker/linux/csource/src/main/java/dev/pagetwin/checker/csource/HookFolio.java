@@ -16,14 +16,14 @@ import dev.pagetwin.spec.id.SlotNo;
  * call. This class then answers the C code's questions about the folio's size and its swap entry.
  *
  * <p>Usually the folio is part of pagetwin's model. But pagetwin also needs to read and set the tags that the C code
- * has saved, and can reach them only through the hooks. For that it passes one of two <em>scratch pages</em>, which are
- * not in the model: {@link #PEEK_PFN} or {@link #FILL_PFN}.
+ * has saved for a swap slot, and can reach them only through the hooks. For that it passes a <em>scratch page</em>,
+ * which is not in the model.
  */
-final class HookFolio implements ForwardingMemory.ForwardedWords {
-    /** The scratch page for reading a slot's saved tags: the restore hook copies them to this page. */
+final class HookFolio {
+    /** The scratch page with which pagetwin peeks into a slot: the restore hook copies the slot's tags to this page. */
     static final int PEEK_PFN = 0xfffff;
 
-    /** The scratch page for setting a slot's saved tags: the save hook copies them from this page. */
+    /** The scratch page with which pagetwin fills a slot: the save hook copies this page's tags to the slot. */
     static final int FILL_PFN = 0xffffe;
 
     /** The bit position of the swap type in {@code swp_entry_t}, as pagetwin's stub kernel headers define it. */
@@ -79,15 +79,12 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
         folioPages = pages;
     }
 
-    /** Begins a call that neither saves nor restores a folio. */
+    /** Begins a call that neither saves nor restores a folio. This does not end the use of a scratch page. */
     void beginOtherCall() {
         runningHook = Hook.NONE;
     }
 
-    /**
-     * Ends pagetwin's use of a scratch page. Without this call, {@link #isScratchPage()} would stay true until the next
-     * save or restore.
-     */
+    /** Call after the last hook on a scratch page, so that the calls that follow count as part of the test again. */
     void forgetScratchPage() {
         // Any PFN other than the two scratch PFNs would do.
         folioHead = 0;
@@ -99,6 +96,7 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
         return runningHook == Hook.SAVE;
     }
 
+    /** True from the start of a hook on a scratch page until {@link #forgetScratchPage} or the next hook. */
     boolean isScratchPage() {
         return isScratchPfn(folioHead);
     }
@@ -117,12 +115,11 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
     }
 
     /**
-     * Notes for the test report that pagetwin has stood in for Linux. A hook on a scratch page is not part of the test,
-     * and leaves no note.
+     * Notes for the test report that the model has simplified something, such as an allocation that can never fail. A
+     * hook on a scratch page is not part of the test, and leaves no note.
      */
     void recordSubstitution(Substitution substitution) {
-        boolean isHookOnScratchPage = runningHook != Hook.NONE && isScratchPfn(folioHead);
-        if (!isHookOnScratchPage) {
+        if (runningHook == Hook.NONE || !isScratchPage()) {
             coverage.recordSubstitution(substitution);
         }
     }
@@ -163,23 +160,29 @@ final class HookFolio implements ForwardingMemory.ForwardedWords {
                 | env.geometry().offsetOnDevice(slotNumber);
     }
 
-    /**
-     * Reads a 64-bit word of the {@code struct page} array. The sandbox calls this method when the C code reads {@code
-     * folio->swap} straight from memory.
-     *
-     * @throws Unsupported if the word is not {@code folio->swap} of the hook's folio
-     */
-    @Override
-    public long read(int index) {
-        if (runningHook == Hook.NONE || index != folioHead * PAGE_WORDS + SWAP_WORD) {
-            throw new Unsupported("reads struct page, where only folio->swap of the folio passed in is modelled");
-        }
-        return swapEntryOf(folioHead);
+    // ---- struct page
+
+    /** Returns the array of {@code struct page}, for C code that reads {@code folio->swap} straight from memory. */
+    ForwardingMemory.ForwardedWords structPageArray() {
+        return new StructPageArray();
     }
 
-    /** @throws Unsupported always: writes to {@code struct page} are not modelled */
-    @Override
-    public void write(int index, long value) {
-        throw new Unsupported("writes to struct page");
+    /** The array as 64-bit words. Only one word is modelled: {@code folio->swap} of the hook's folio, for reading. */
+    private final class StructPageArray implements ForwardingMemory.ForwardedWords {
+        /** @throws Unsupported for any other word */
+        @Override
+        public long read(int index) {
+            int indexOfFolioSwap = folioHead * PAGE_WORDS + SWAP_WORD;
+            if (runningHook == Hook.NONE || index != indexOfFolioSwap) {
+                throw new Unsupported("reads struct page, where only folio->swap of the folio passed in is modelled");
+            }
+            return swapEntryOf(folioHead);
+        }
+
+        /** @throws Unsupported always */
+        @Override
+        public void write(int index, long value) {
+            throw new Unsupported("writes to struct page");
+        }
     }
 }

@@ -21,8 +21,14 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * Decides whether a failure of patched C code is the patch's fault, or is inherited from the <em>base</em>, which is
  * the same code without the patch.
  *
- * <p>{@link #recordIfInherited} runs the failing steps on the base. If the base fails in the same way or earlier, the
- * failure is <em>inherited</em>: it is remembered for the report, but does not count against the patch.
+ * <p>{@link #recordIfInherited} runs the failing steps on the base, with one of three results:
+ *
+ * <ul>
+ *   <li>The base fails in the same way. The failure is inherited, and does not count against the patch.
+ *   <li>The base fails at an earlier step, so we cannot tell whether it has this failure too. The failure is treated as
+ *       inherited, but the report calls it <em>undecided</em>, unless the base shows it in another run.
+ *   <li>Otherwise the failure is the patch's fault.
+ * </ul>
  *
  * <p>A failure is usually named after the property (the invariant) that it breaks. Two different bugs can break the
  * same property, so the base is run again for every failure, even if the name is already known.
@@ -32,11 +38,12 @@ public final class InheritedFailures {
     private static final String LEAK = "NoLeakedTagStorage";
 
     private final SourceDesign base;
-    /** The names of the failures that the base was seen to have. */
-    private final Set<String> baseFailures = new ConcurrentSkipListSet<>();
 
-    /** The names of failures of the patched code in runs where the base fails at an earlier step. */
-    private final Set<String> maskedByBase = new ConcurrentSkipListSet<>();
+    /** The names of the failures that the base was seen to have. */
+    private final Set<String> seenInBase = new ConcurrentSkipListSet<>();
+
+    /** The names of the patched code's failures at steps that the base did not reach, because it had failed earlier. */
+    private final Set<String> seenAfterBaseFailed = new ConcurrentSkipListSet<>();
 
     private volatile boolean baseLeaks;
 
@@ -49,37 +56,36 @@ public final class InheritedFailures {
      *
      * @param bounds the size of the modelled machine
      * @param compare how the code is compared with the specification
-     * @param ops the steps that led to the failure
+     * @param steps the steps that led to the failure
      */
-    public boolean recordIfInherited(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
+    public boolean recordIfInherited(Bounds bounds, Compare compare, List<Op> steps, Divergence patchFailure) {
         // Null if the base passes all steps.
-        Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
-        if (baseFailure != null && isUnrelatedLeak(baseFailure, failure)) {
-            // A leak does not change what a program reads, so it cannot explain the patched code's failure. Run the
-            // base again, and let it continue past the leak.
-            baseFailure = Run.of(bounds, base.ignoringLeaks(), compare, ops).divergence();
+        Divergence baseFailure = Run.of(bounds, base, compare, steps).divergence();
+        if (baseFailure != null && isLeak(baseFailure) && !canLeakExplain(baseFailure, patchFailure)) {
+            // Run the base again, and let it continue past the leak.
+            baseFailure = Run.of(bounds, base.ignoringLeaks(), compare, steps).divergence();
         }
-        if (baseFailure != null && baseFailure.step() < failure.step()) {
-            maskedByBase.add(nameOf(failure));
-            remember(baseFailure);
+        if (baseFailure != null && baseFailure.step() < patchFailure.step()) {
+            seenAfterBaseFailed.add(nameOf(patchFailure));
+            recordThatBaseHas(baseFailure);
             return true;
         }
-        boolean failsAlike = baseFailure != null && isAlike(baseFailure, failure);
-        if (failsAlike || baseLosesSameRace(bounds, compare, ops, failure)) {
-            remember(failure);
+        boolean failsAlike = baseFailure != null && isAlike(baseFailure, patchFailure);
+        if (failsAlike || baseLosesSameRace(bounds, compare, steps, patchFailure)) {
+            recordThatBaseHas(patchFailure);
             return true;
         }
         return false;
     }
 
-    /** Whether the base leaks, and the patched code has a different failure that is more than a leak. */
-    private static boolean isUnrelatedLeak(Divergence baseFailure, Divergence failure) {
-        boolean patchedCodeOnlyLeaks = failure.broken().equals(List.of(LEAK));
-        return isLeak(baseFailure) && !isAlike(baseFailure, failure) && !patchedCodeOnlyLeaks;
+    /** A leak does not change what a program reads. So it explains only the same failure, or another mere leak. */
+    private static boolean canLeakExplain(Divergence baseLeak, Divergence patchFailure) {
+        boolean patchedCodeOnlyLeaks = patchFailure.broken().equals(List.of(LEAK));
+        return patchedCodeOnlyLeaks || isAlike(baseLeak, patchFailure);
     }
 
-    private void remember(Divergence failure) {
-        baseFailures.add(nameOf(failure));
+    private void recordThatBaseHas(Divergence failure) {
+        seenInBase.add(nameOf(failure));
         if (isLeak(failure)) {
             baseLeaks = true;
         }
@@ -89,14 +95,15 @@ public final class InheritedFailures {
      * Whether the two failures are alike: they are at the same step, both or neither are crashes, and the base breaks
      * every property that the patched code breaks.
      */
-    private static boolean isAlike(Divergence baseFailure, Divergence failure) {
-        return baseFailure.step() == failure.step()
-                && isCrash(baseFailure) == isCrash(failure)
-                && baseFailure.broken().containsAll(failure.broken());
+    private static boolean isAlike(Divergence baseFailure, Divergence patchFailure) {
+        return baseFailure.step() == patchFailure.step()
+                && isCrash(baseFailure) == isCrash(patchFailure)
+                && baseFailure.broken().containsAll(patchFailure.broken());
     }
 
     private static boolean isCrash(Divergence failure) {
-        return failure.failure() == FailureClass.CRASH;
+        FailureClass kind = failure.failure();
+        return kind == FailureClass.CRASH;
     }
 
     private static boolean isLeak(Divergence failure) {
@@ -105,9 +112,8 @@ public final class InheritedFailures {
 
     /** Names a failure after the first property that it breaks. If it breaks none, returns its short description. */
     private static String nameOf(Divergence failure) {
-        return failure.broken().isEmpty()
-                ? failure.brief()
-                : "breaks " + failure.broken().get(0);
+        List<String> brokenProperties = failure.broken();
+        return brokenProperties.isEmpty() ? failure.brief() : "breaks " + brokenProperties.get(0);
     }
 
     /**
@@ -117,36 +123,39 @@ public final class InheritedFailures {
      * <p>The moment of a race is given as "just before the step's nth access to a PTE". If the patch adds or removes
      * accesses, the same n means another moment in the base. So this method tries the race at each possible moment.
      */
-    private boolean baseLosesSameRace(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
-        Op last = ops.get(ops.size() - 1);
-        PteRace race = Raced.accessDuring(last);
-        if (race == null) {
+    private boolean baseLosesSameRace(Bounds bounds, Compare compare, List<Op> steps, Divergence patchFailure) {
+        Op lastStep = steps.get(steps.size() - 1);
+        PteRace patchRace = Raced.accessDuring(lastStep);
+        if (patchRace == null) {
             return false;
         }
-        List<Op> steps = new ArrayList<>(ops.subList(0, ops.size() - 1));
-        // Run the earlier steps without their races, to get the state before the last step.
-        steps.replaceAll(Raced::withoutRace);
+        // Bring the base to the state before the last step. Drop the earlier races, whose moments do not carry over
+        // either.
+        List<Op> baseSteps = new ArrayList<>(steps.subList(0, steps.size() - 1));
+        baseSteps.replaceAll(Raced::withoutRace);
         LiveRun run = new LiveRun(new Twin(bounds, base, compare, RunObserver.NONE));
-        steps.forEach(run::take);
+        baseSteps.forEach(run::take);
         if (run.hasFailed()) {
             return false;
         }
-        // Search for a race that makes the base fail in the last step. If there is none, failingStep has no race.
-        Op failingStep =
-                new FailingRaceFinder(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.withoutRace(last));
-        PteRace baseRace = Raced.accessDuring(failingStep);
+
+        // The finder adds a race to the last step, if it finds one that makes the base fail.
+        FailingRaceFinder finder = new FailingRaceFinder(bounds, base, compare);
+        Op lastBaseStep = finder.withFailingRace(baseSteps, run.machine(), Raced.withoutRace(lastStep));
+        PteRace baseRace = Raced.accessDuring(lastBaseStep);
         // The other CPU must make the same kind of access in both races.
-        if (baseRace == null || baseRace.access() != race.access()) {
+        if (baseRace == null || baseRace.access() != patchRace.access()) {
             return false;
         }
-        steps.add(failingStep);
-        Divergence baseFailure = Run.of(bounds, base, compare, steps).divergence();
-        return baseFailure != null && nameOf(baseFailure).equals(nameOf(failure));
+
+        baseSteps.add(lastBaseStep);
+        Divergence baseFailure = Run.of(bounds, base, compare, baseSteps).divergence();
+        return baseFailure != null && nameOf(baseFailure).equals(nameOf(patchFailure));
     }
 
     /** The failures that were inherited, such as {@code breaks NoLeakedTagStorage}, in alphabetical order. */
     public List<String> names() {
-        return List.copyOf(baseFailures);
+        return List.copyOf(seenInBase);
     }
 
     /**
@@ -157,13 +166,10 @@ public final class InheritedFailures {
         return baseLeaks;
     }
 
-    /**
-     * Describes the failures that may or may not be the patch's fault. Only the patched code had them, but in the same
-     * tests the base had already failed at an earlier step.
-     */
+    /** Describes the failures at steps that the base did not reach, except those that the base had in another run. */
     public List<String> describeUndecidedFailures() {
-        return maskedByBase.stream()
-                .filter(name -> !baseFailures.contains(name))
+        return seenAfterBaseFailed.stream()
+                .filter(name -> !seenInBase.contains(name))
                 .map(name -> "the patched code " + name + " in steps in which the base fails earlier")
                 .toList();
     }

@@ -14,15 +14,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A lock is identified by its address. For error messages, each call also passes its <em>call site</em>: the address
  * of a C string such as {@code "&pool_lock at pool.c:31"}.
  *
- * <p>The rules remember each <em>lock order</em>, that is, which lock was taken while which other lock was held. A
- * search for bugs takes snapshots of the C state in order to return to it later, and these must include the lock
- * orders. A snapshot is an array with three parts: the snapshot of the {@link Heap}, the lock orders, and the length of
- * the first part.
+ * <p>The rules remember each <em>lock order</em>, that is, which lock was taken while which other lock was held. When a
+ * search for bugs returns to an earlier state, it needs that state's lock orders too. So this class can append them to
+ * a snapshot of the {@link Heap}.
  */
 final class LocksInC {
-    /** The snapshot at boot. The heap's part is {@code {0}}, there are no lock orders, and the final length is 1. */
-    static final long[] SNAPSHOT_AT_BOOT = {0, 1};
-
     /** The address that {@code rcu_read_lock()} passes. It takes no real lock, and excludes no other task. */
     static final int RCU_ADDRESS = 0;
 
@@ -32,7 +28,7 @@ final class LocksInC {
     /** The mode bit of a trylock, {@code PT_TRY} in {@code locks.h}. */
     private static final int TRYLOCK_BIT = 2;
 
-    /** The call site of a lock that was loaded from a snapshot. Snapshots do not keep call sites. */
+    /** Stands for the call sites in a lock order that was loaded from a snapshot, which does not keep them. */
     private static final int UNKNOWN_CALL_SITE = 0;
 
     /** Returns the C string at an address of the sandbox. */
@@ -43,7 +39,10 @@ final class LocksInC {
     LocksInC(IntFunction<String> readCString) {
         this.readCString = readCString;
         // The rules get a function that describes, for their error messages, where a lock was taken.
-        this.rules = new LockRules(acquisition -> describeCallSite(readCString, (int) acquisition.place()));
+        this.rules = new LockRules(acquisition -> {
+            int callSite = (int) acquisition.place();
+            return describeCallSite(readCString, callSite);
+        });
     }
 
     /**
@@ -81,7 +80,10 @@ final class LocksInC {
         });
     }
 
-    /** Whether the test pretends that another task holds the lock, in order to make a trylock fail. */
+    /**
+     * Whether a trylock finds its lock taken. No other task really runs. But a step of a test can ask for, say, its
+     * second trylock to fail, and {@link LockRules#isBusy} then pretends that another task holds that lock.
+     */
     private boolean isHeldByAnotherTask(int address, LockAcquisition request) {
         return address != RCU_ADDRESS && rules.decideWhetherTrylockFails(request);
     }
@@ -106,7 +108,10 @@ final class LocksInC {
 
     // ---- snapshots
 
-    /** Returns the snapshot of the whole C state: the heap's snapshot, followed by the lock orders. */
+    /** What {@link #appendLockOrders} gives at boot. The heap's snapshot is {0}, and 1 is that snapshot's length. */
+    static final long[] SNAPSHOT_AT_BOOT = {0, 1};
+
+    /** Returns the snapshot of the whole C state: the heap's snapshot, the lock orders, and the first part's length. */
     long[] appendLockOrders(long[] heapSnapshot) {
         return LockOrderWords.append(heapSnapshot, rules, LocksInC::addressIfGlobal);
     }
@@ -122,7 +127,7 @@ final class LocksInC {
 
     /** Restores the lock orders from a result of {@link #appendLockOrders}. */
     void loadLockOrders(long[] snapshot) {
-        LockOrderWords.load(snapshot, rules, savedAddress -> (int) savedAddress, UNKNOWN_CALL_SITE);
+        LockOrderWords.load(snapshot, rules, LocksInC::lockAt, UNKNOWN_CALL_SITE);
     }
 
     /** Returns the heap's snapshot from a result of {@link #appendLockOrders}. */
@@ -135,6 +140,11 @@ final class LocksInC {
     /** {@link LockRules} accepts any object as a lock. This class always gives it the address, as an Integer. */
     private static int addressOf(Object lock) {
         return (int) lock;
+    }
+
+    /** The inverse of {@link #addressOf}. */
+    private static Object lockAt(long address) {
+        return Integer.valueOf((int) address);
     }
 
     /** Returns a call site's text without the leading ampersand, such as {@code pool_lock at pool.c:31}. */

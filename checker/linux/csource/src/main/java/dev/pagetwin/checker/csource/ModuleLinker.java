@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Links the user's compiled kernel C files and pagetwin's supporting C files into a WebAssembly module. A function that
  * no object file defines becomes an import, which pagetwin must implement in Java. If an import has no implementation,
- * the link fails with one message that lists all {@link MissingNames}.
+ * the link fails with one message that lists all the {@link MissingNames}.
  */
 final class ModuleLinker {
     /** The import through which the C code reports, for coverage, that a basic block has run. */
@@ -42,14 +42,16 @@ final class ModuleLinker {
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     private final Clang clang;
+
     /** The stand-in for the rest of the kernel. It knows which imports Java implements. */
     private final Shim shim;
 
     private final UserSources sources;
 
     /**
-     * If a file does not compile as a whole, only an <em>excerpt</em> with its needed functions is linked. This is the
-     * compiler's error for the whole file, or null if there is no excerpt.
+     * Null if the user's files have compiled. Otherwise this is the compiler's error, and pagetwin has compiled only
+     * the functions that it needs from that file. The error is reported if one of the other functions is needed after
+     * all.
      */
     private final @Nullable SourceException wholeFileError;
 
@@ -62,33 +64,40 @@ final class ModuleLinker {
 
     /** Links the objects. Throws an error that lists every name which neither the objects nor Java define. */
     WasmModule link(List<Path> objects, Path module, LineProbes lineProbes) throws SourceException, IOException {
-        List<String> options = new ArrayList<>(EXPORTS);
-        // If pagetwin does not know the signature of a function that it should call, then nothing calls that function.
-        // The linker would drop it, and would not report the undefined names in it. So export it.
-        for (String name : functionsWithUnknownSignatures()) {
-            options.add("--export-if-defined=" + name);
-        }
-        // The list of problems starts with an entry for each unknown signature.
-        MissingNames missing = sources.problemsWithSignatures();
+        List<String> options = linkerOptions();
+        MissingNames problems = sources.problemsWithSignatures();
         try {
             clang.link(objects, options, module);
         } catch (SourceException failure) {
-            addLinkerErrors(failure, missing);
-            if (missing.isEmpty()) {
+            addLinkerErrors(failure, problems);
+            if (problems.isEmpty()) {
                 throw failure;
             }
-            linkToFindMore(objects, options, module, missing);
+            linkToFindMore(objects, options, module, problems);
         }
         WasmModule code = new WasmModule(Files.readAllBytes(module), lineProbes);
-        addUnknownImports(code, missing);
-        if (!missing.isEmpty()) {
-            throw missing.toException();
+        addUnknownImports(code, problems);
+        if (!problems.isEmpty()) {
+            throw problems.toException();
         }
         return code;
     }
 
-    /** The user's functions that pagetwin should call, but whose parameters it cannot supply. */
-    private Set<String> functionsWithUnknownSignatures() {
+    private List<String> linkerOptions() {
+        List<String> options = new ArrayList<>(EXPORTS);
+        // The linker drops a function that nothing calls, and with it the undefined names that it uses. We want to
+        // report those names too, and an export keeps the function.
+        for (String name : uncallableFunctions()) {
+            options.add("--export-if-defined=" + name);
+        }
+        return options;
+    }
+
+    /**
+     * The user's functions that pagetwin should call but cannot, such as an {@code arch_prepare_to_swap} to which a
+     * patch has added a parameter.
+     */
+    private Set<String> uncallableFunctions() {
         return EntryPoints.describeUnknownSignatures(sources.functionSignatures())
                 .keySet();
     }
@@ -98,32 +107,33 @@ final class ModuleLinker {
      * tolerates mismatched signatures. If it fails, a second retry also tolerates undefined variables. The resulting
      * module is never run.
      */
-    private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames missing)
+    private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames problems)
             throws SourceException {
         List<String> lenient = new ArrayList<>(options);
         lenient.add("--no-fatal-warnings");
         try {
             clang.link(objects, lenient, module);
         } catch (SourceException failure) {
-            addLinkerErrors(failure, missing);
+            addLinkerErrors(failure, problems);
             lenient.add("--allow-undefined");
             clang.link(objects, lenient, module);
         }
     }
 
-    /** Adds the undefined symbols and mismatched signatures in the linker's output to {@code missing}. */
-    private void addLinkerErrors(SourceException failure, MissingNames missing) {
+    /** Adds the undefined symbols and mismatched signatures in the linker's output to {@code problems}. */
+    private void addLinkerErrors(SourceException failure, MissingNames problems) {
         for (String line : failure.lines()) {
             Matcher undefined = UNDEFINED.matcher(line);
             Matcher mismatch = MISMATCH.matcher(line);
             if (undefined.find()) {
                 String name = String.valueOf(undefined.group(1));
-                missing.add(name, sources.locationOf(name), "uses");
+                problems.add(name, sources.locationOf(name), /* verb= */ "uses");
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
-                // Do not report a function twice: link() has already listed the unknown signatures.
-                if (!functionsWithUnknownSignatures().contains(name)) {
-                    missing.addUnfixableProblem(sources.locationOf(name) + name
+                // An uncallable function is in the list of problems from the start.
+                if (!uncallableFunctions().contains(name)) {
+                    String fileAndLine = sources.locationOf(name);
+                    problems.addUnfixableProblem(fileAndLine + name
                             + " has one signature here, and another in pagetwin's stubs "
                             + "or in a call. If only its prototype is missing, pass that with --include FILE");
                 }
@@ -132,31 +142,39 @@ final class ModuleLinker {
     }
 
     /** Reports each function that the module imports but Java does not implement. */
-    private void addUnknownImports(WasmModule code, MissingNames missing) throws SourceException {
+    private void addUnknownImports(WasmModule code, MissingNames problems) throws SourceException {
         for (String name : code.importNames()) {
             if (shim.knownImports().contains(name) || name.equals(COVERAGE_IMPORT)) {
                 continue;
             }
             SourceException compileError = wholeFileError;
             if (compileError != null && sources.functionSignatures().containsKey(name)) {
-                throw compileError; // the user has defined the function, but it was left out of the excerpt
+                throw compileError; // the user has defined the function, in a part of the file that was not compiled
             }
-            // If the user's files lack a hook such as arch_prepare_to_swap, pagetwin calls a fallback such as
-            // mte_save_tags in its place. So if the import is a fallback that the files never mention, they lack both
-            // functions.
-            String hook = EntryPoints.HOOK_BY_FALLBACK.get(name);
-            boolean isMissingFallback = hook != null && sources.locationOf(name).isEmpty();
-            if (isMissingFallback) {
-                throw new SourceException(
-                        sources.cFiles().get(0) + ": a tag store must define " + hook + " or " + name);
-            }
+            rejectMissingHook(name);
             // Inline assembly was replaced with calls of functions that have this prefix.
             if (name.startsWith(AsmCalls.PREFIX)) {
-                missing.addUnfixableProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "
+                problems.addUnfixableProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "
                         + name.substring(AsmCalls.PREFIX.length()));
             } else {
-                missing.add(name, sources.locationOf(name), "calls");
+                problems.add(name, sources.locationOf(name), /* verb= */ "calls");
             }
         }
+    }
+
+    /**
+     * Throws if an undefined function shows that the user's files lack a hook. For example, pagetwin calls {@code
+     * mte_save_tags} if they have no {@code arch_prepare_to_swap}. If they lack that too, the error names both.
+     */
+    private void rejectMissingHook(String undefinedFunction) throws SourceException {
+        String hook = EntryPoints.HOOK_BY_FALLBACK.get(undefinedFunction);
+        if (hook != null && !isMentionedByUser(undefinedFunction)) {
+            throw new SourceException(
+                    sources.cFiles().get(0) + ": a tag store must define " + hook + " or " + undefinedFunction);
+        }
+    }
+
+    private boolean isMentionedByUser(String name) {
+        return !sources.locationOf(name).isEmpty();
     }
 }

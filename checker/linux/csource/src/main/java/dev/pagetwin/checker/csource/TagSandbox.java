@@ -60,7 +60,7 @@ final class TagSandbox {
                 defines(PageTagsForC.fullPageTagBytes(env.geometry())),
                 Heap.wasmPagesFor(heapBytes),
                 importHandlers(),
-                limits -> new ForwardingMemory(limits, hookFolio));
+                limits -> new ForwardingMemory(limits, hookFolio.structPageArray()));
         this.locks = new LocksInC(instance.memory()::readCString);
         this.heap = Heap.ofSandbox(instance, heapBytes, Heap.PointerTargets.ANYWHERE);
     }

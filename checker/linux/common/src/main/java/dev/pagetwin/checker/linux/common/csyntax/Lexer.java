@@ -14,7 +14,7 @@ public final class Lexer {
         WORD,
         /** A string or character literal, with its quotes. */
         LITERAL,
-        /** A bracket or an operator. The {@code =} of a compound assignment is a token of its own. */
+        /** A bracket or an operator. A compound assignment is two tokens: {@code +=} is {@code +} and {@code =}. */
         PUNCTUATION,
         COMMENT,
         /** The end of a line, unless a backslash precedes it. */

@@ -58,13 +58,18 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
      * {@code sys_brk}.
      */
     private static String name(Unit firstUnit) {
-        List<String> words = firstUnit.words();
-        String firstArgument = words.get(Math.min(words.indexOf("(") + 1, words.size() - 1));
+        String firstArgument = wordAfterParenthesis(firstUnit.words());
         if (firstUnit.name().contains("SYSCALL_DEFINE")) {
             return "sys_" + firstArgument;
         }
         boolean isCFunction = firstUnit.is(Unit.Kind.SIGNATURE);
         return isCFunction ? firstUnit.name() : firstArgument;
+    }
+
+    /** The word after the first "(". Without a "(" it is the first word, and if the "(" comes last, the "(" itself. */
+    private static String wordAfterParenthesis(List<String> words) {
+        int afterParenthesis = words.indexOf("(") + 1;
+        return words.get(Math.min(afterParenthesis, words.size() - 1));
     }
 
     /**
@@ -88,6 +93,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
     }
 
     private static boolean definesMacro(Unit unit) {
+        // Variables, types and enumerators have definitions too, but only "#define" begins with "#".
         return unit.is(Unit.Kind.DEFINITION) && unit.words().get(0).equals("#");
     }
 

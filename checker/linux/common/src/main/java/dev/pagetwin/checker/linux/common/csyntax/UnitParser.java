@@ -25,6 +25,8 @@ import java.util.Set;
  */
 final class UnitParser {
     private static final Set<String> CONTROL_KEYWORDS = Set.of("if", "for", "while", "switch");
+    private static final Set<String> OPENING_BRACKETS = Set.of("(", "[", "{");
+    private static final Set<String> CLOSING_BRACKETS = Set.of(")", "]", "}");
 
     private final List<Unit> units = new ArrayList<>();
 
@@ -65,10 +67,7 @@ final class UnitParser {
     /** Takes one token of C. {@code next} is the text of the token after it. */
     private void accept(Token token, String next) {
         String text = token.text();
-        // In a function, a "}" normally closes a block. But if the pending tokens have an open bracket, the "}" belongs
-        // to them, as in an initialiser. A "}" in the first column closes a block even then.
-        boolean closesBlock = text.equals("}") && nesting.isInFunction() && (openBrackets == 0 || token.firstColumn());
-        if (closesBlock) {
+        if (text.equals("}") && braceClosesBlock(token)) {
             closeBlock(token);
         } else if (text.equals("{") && openBrackets == 0 && braceOpensCode()) {
             openBlock(token);
@@ -77,12 +76,24 @@ final class UnitParser {
         }
     }
 
+    /**
+     * Whether a closing brace ends a block of code, and does not belong to the pending tokens, as in an initialiser.
+     */
+    private boolean braceClosesBlock(Token brace) {
+        // The count of brackets can be too high, because both arms of an #ifdef may open the same bracket. In the
+        // kernel's style, a brace at the left margin ends the function, so trust that over the count.
+        boolean isAtLeftMargin = brace.firstColumn();
+        return nesting.isInFunction() && (openBrackets == 0 || isAtLeftMargin);
+    }
+
     /** Whether a brace after the pending tokens starts code, and not an initialiser or a type. */
     private boolean braceOpensCode() {
         List<String> words = pendingWords();
         if (words.isEmpty()) {
             return true;
         }
+        // Code follows a parenthesis, as in "int f(void) {", and a type does not: "struct s {". The exception is a
+        // value such as "x = (struct s) {".
         boolean isValue = words.contains("=") || words.contains("return");
         return !isValue && words.get(words.size() - 1).equals(")");
     }
@@ -110,9 +121,9 @@ final class UnitParser {
     private void addPending(Token token, String next) {
         String text = token.text();
         pending.add(token);
-        if ("([{".contains(text)) {
+        if (OPENING_BRACKETS.contains(text)) {
             openBrackets++;
-        } else if (")]}".contains(text) && openBrackets > 0) {
+        } else if (CLOSING_BRACKETS.contains(text) && openBrackets > 0) {
             openBrackets--;
         }
         if (openBrackets > 0) {

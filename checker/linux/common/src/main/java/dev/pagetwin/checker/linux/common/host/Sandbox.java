@@ -117,9 +117,10 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         line.addAll(ISOLATION_OPTIONS);
         SYSTEM_PATHS.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
         Path home = real(CacheRoot.home());
-        // A home such as /usr/home/ann would be visible as part of /usr, so cover it with an empty tmpfs. A home with a
-        // shorter path, such as /usr/sbin, stays visible.
-        if (home.startsWith("/usr") && home.getNameCount() > 2 && Files.isDirectory(home)) {
+        // A home such as /usr/home/ann would be visible as part of /usr, so cover it with an empty tmpfs. But some
+        // system accounts have a home such as /usr/sbin, and covering that would hide the system's programs.
+        boolean isDeepInUsr = home.startsWith("/usr") && home.getNameCount() > 2;
+        if (isDeepInUsr && Files.isDirectory(home)) {
             line.addAll(List.of("--tmpfs", home.toString()));
         }
         readable.forEach(path -> line.addAll(List.of("--ro-bind-try", path.toString(), path.toString())));
