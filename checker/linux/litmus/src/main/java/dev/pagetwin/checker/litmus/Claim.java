@@ -91,11 +91,12 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /**
-     * One comparison of a fact, such as {@code 5:tag=1,2}. The term holds if the comparison is true for at least one of
-     * the values. A {@code negated} term holds if it is true for none of them.
+     * One comparison of a fact. For example, {@code 5:tag=1,2} holds if the tag is 1 or 2. The {@code negated} term
+     * {@code 5:!tag=1,2} holds if the tag is neither.
      *
-     * @param valuesByVariables the values to compare with, for each case. The key is the case's values of the
-     *     variables. For {@code 5:tag=$n}, the key {@code {n=1}} maps to {@code [1]}
+     * @param valuesByVariables the values to compare with, which can differ from case to case. A case is looked up by
+     *     its {@link Litmus.Case#valueByVariable}. For {@code 5:tag=$n}, the case {@code {n=1}} has the values {@code
+     *     [1]}
      * @param comparedFact a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
      */
     public record Term(
@@ -105,8 +106,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
             Map<Map<String, String>, List<String>> valuesByVariables,
             @Nullable Fact comparedFact) {
         private List<Fact> facts() {
-            Fact compared = comparedFact;
-            return compared == null ? List.of(fact) : List.of(fact, compared);
+            return comparedFact == null ? List.of(fact) : List.of(fact, comparedFact);
         }
 
         List<String> valuesFor(Litmus.Case testCase) {
@@ -114,9 +114,9 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         }
 
         private boolean matches(Litmus.Case testCase, RunOutcome outcome, int page) {
-            Fact compared = comparedFact;
             String actual = fact.valueIn(outcome, page);
-            List<String> wanted = compared == null ? valuesFor(testCase) : List.of(compared.valueIn(outcome, page));
+            List<String> wanted =
+                    comparedFact == null ? valuesFor(testCase) : List.of(comparedFact.valueIn(outcome, page));
             boolean matchesAValue = wanted.stream().anyMatch(value -> relation.holds(actual, value));
             return negated ? !matchesAValue : matchesAValue;
         }
@@ -158,26 +158,28 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     /** Whether an outcome matches all terms. The terms are grouped by call, since each call has its own pages. */
     private boolean matches(Litmus.Case testCase, RunOutcome outcome) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
-        return byCall.values().stream().allMatch(callTerms -> matchOnSamePage(callTerms, testCase, outcome));
+        return byCall.values().stream().allMatch(callTerms -> callMatches(callTerms, testCase, outcome));
     }
 
     /**
      * Evaluates the terms about one call, page by page. A page matches if all terms hold for it. For {@code require}
      * and {@code assume}, every page must match. For the other kinds, one page is enough.
      */
-    private boolean matchOnSamePage(List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome) {
-        // Count the pages. A fact has a value for each page, but only one value if all are equal. So the longest list
-        // of values gives the count.
+    private boolean callMatches(List<Term> callTerms, Litmus.Case testCase, RunOutcome outcome) {
+        IntStream pages = IntStream.range(0, countPages(callTerms, outcome));
+        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(testCase, outcome, page));
+        boolean needsEveryPage = kind == Kind.REQUIRE || kind == Kind.ASSUME;
+        return needsEveryPage ? pages.allMatch(pageMatches) : pages.anyMatch(pageMatches);
+    }
+
+    /** A fact has a value for each page, but only one value if all are equal. So the longest list gives the count. */
+    private static int countPages(List<Term> callTerms, RunOutcome outcome) {
         int pages = 0;
         for (Term term : callTerms) {
             for (Fact fact : term.facts()) {
                 pages = Math.max(pages, fact.valuesIn(outcome).size());
             }
         }
-        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(testCase, outcome, page));
-        if (kind == Kind.REQUIRE || kind == Kind.ASSUME) {
-            return IntStream.range(0, pages).allMatch(pageMatches);
-        }
-        return IntStream.range(0, pages).anyMatch(pageMatches);
+        return pages;
     }
 }

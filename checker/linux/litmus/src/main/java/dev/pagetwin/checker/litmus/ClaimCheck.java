@@ -14,35 +14,39 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Column} holds the runs on one kernel, or on pagetwin's model. If a patch is tested, a second column holds the runs on
  * the <em>base</em>, the kernel without the patch.
  *
- * <ol>
- *   <li>{@link ClaimOnColumn} finds the cases that break the claim.
- *   <li>If there are such cases, the claim does not hold. A case that breaks it on the base too is not blamed on the
- *       patch.
- *   <li>If there are none, the claim holds. But it cannot be judged if one of its facts is unknown, or runs are
- *       missing.
- * </ol>
+ * <p>{@link ClaimOnColumn} finds the cases that break a claim. Then there are three possible results:
+ *
+ * <ul>
+ *   <li>The claim <em>does not hold</em> if a case breaks it. If the case breaks it on the base too, the patch is not
+ *       blamed.
+ *   <li>Otherwise it <em>cannot be judged</em> if one of its facts is unknown, or runs are missing.
+ *   <li>Otherwise it <em>holds</em>.
+ * </ul>
  */
 public final class ClaimCheck {
     private final Litmus test;
     private final Claim claim;
-    private final Column tested;
-    private final ClaimOnColumn onTested;
+    /** The runs on the kernel or model under test. */
+    private final Column column;
+
+    private final ClaimOnColumn evaluation;
     /** Whether a message says for which values of the variables the claim does not hold. */
     private final boolean namesCases;
 
-    private ClaimCheck(Litmus test, Claim claim, Column tested, boolean namesCases) {
+    private ClaimCheck(Litmus test, Claim claim, Column column, boolean namesCases) {
         this.test = test;
         this.claim = claim;
-        this.tested = tested;
-        this.onTested = new ClaimOnColumn(test, claim, tested);
+        this.column = column;
+        this.evaluation = new ClaimOnColumn(test, claim, column);
         this.namesCases = namesCases;
     }
 
     /**
      * Returns the claims of a table's test that do not hold, or cannot be judged.
      *
-     * @param namesCases whether the messages say which cases break a claim. Pass false if a case may have hit a
-     *     security bug. That case would be missing from the messages, which would give it away
+     * @param namesCases whether the messages say which cases break a claim, as in "does not hold for n=1,3". Pass false
+     *     if a case may have hit a security bug, which must stay secret. A reader could otherwise guess that the
+     *     missing case, n=2, triggers the bug
      */
     public static List<UnmetClaim> unmetIn(OutcomeTable<?> table, boolean namesCases) {
         List<UnmetClaim> unmet = new ArrayList<>();
@@ -72,23 +76,23 @@ public final class ClaimCheck {
      * and all runs are complete.
      */
     private @Nullable UnmetClaim whyNotMet(@Nullable Column base) {
-        if (onTested.applicableCases().isEmpty()) {
+        if (evaluation.applicableCases().isEmpty()) {
             return cannotBeJudged(Cause.CASES_SKIPPED, "is about cases that were skipped");
         }
-        List<Litmus.Case> broken = onTested.breakingCases();
+        List<Litmus.Case> broken = evaluation.breakingCases();
         if (!broken.isEmpty()) {
             return base == null ? judgeWithoutBase(broken) : judgeAgainstBase(broken, base);
         }
-        List<Litmus.Case> cases = onTested.casesLeftToJudge();
+        List<Litmus.Case> cases = evaluation.casesLeftToJudge();
         for (Fact fact : claim.facts()) {
             List<Litmus.Case> unknown = cases.stream()
-                    .filter(testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))
+                    .filter(testCase -> fact.isUnknownIn(column.runsOf(testCase).outcomes()))
                     .toList();
             if (!unknown.isEmpty()) {
                 return explainUnknownFact(fact, unknown);
             }
         }
-        if (!cases.stream().allMatch(tested::isComplete)) {
+        if (!cases.stream().allMatch(column::isComplete)) {
             return cannotBeJudged(Cause.RUNS_MISSING, "cannot be judged: some runs have no outcome");
         }
         return null;
@@ -96,18 +100,19 @@ public final class ClaimCheck {
 
     /** Explains why a fact is unknown in some cases. */
     private UnmetClaim explainUnknownFact(Fact fact, List<Litmus.Case> cases) {
-        if (!tested.isModel()) {
+        if (!column.isModel()) {
             return cannotBeJudged(Cause.FACT_UNKNOWN, "cannot be judged: the kernel reports no " + fact.name());
         }
         // A limit is a known difference between the model and Linux. The model does not report the facts that it
         // affects.
-        List<String> limits = tested.modelLimitsHiding(fact.name(), cases);
+        List<String> limits = column.modelLimitsHiding(fact.name(), cases);
         if (!limits.isEmpty()) {
             return cannotBeJudged(
                     Cause.FACT_UNKNOWN,
                     "cannot be judged: a limit of the model makes " + fact.name() + " unknown. " + limits.get(0));
         }
-        if (tested.neverKnows(test, fact.name())) {
+        // These two causes lead to different verdicts. If the model never has the fact, the claim is just skipped.
+        if (column.neverKnows(test, fact.name())) {
             return cannotBeJudged(
                     Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
         }
@@ -138,13 +143,13 @@ public final class ClaimCheck {
     }
 
     /**
-     * The model can imitate several releases of Linux, and may break the claim as only some of them. Then this returns
-     * a remark such as " as Linux 6.12; it does as 7.3". Otherwise it returns an empty string.
+     * The model can imitate several releases of Linux. If it breaks the claim for only some of them, this returns the
+     * end of a message such as "does not hold as Linux 6.12; it does as 7.3". Otherwise it returns an empty string.
      */
     private String releaseRemark(List<Litmus.Case> broken) {
         List<String> holding = new ArrayList<>();
         List<String> breaking = new ArrayList<>();
-        for (String release : tested.releases()) {
+        for (String release : column.releases()) {
             if (broken.stream().allMatch(testCase -> isKnownToHoldOn(release, testCase))) {
                 holding.add(release);
             } else {
@@ -158,7 +163,7 @@ public final class ClaimCheck {
     }
 
     private boolean isKnownToHoldOn(String release, Litmus.Case testCase) {
-        List<RunOutcome> outcomes = tested.runsOf(testCase).outcomesOn(release);
+        List<RunOutcome> outcomes = column.runsOf(testCase).outcomesOn(release);
         return !outcomes.isEmpty() && claim.isKnownIn(outcomes) && claim.holdsFor(testCase, outcomes);
     }
 
@@ -182,19 +187,24 @@ public final class ClaimCheck {
     private UnmetClaim brokenIn(List<Litmus.Case> cases, String remark) {
         Litmus.Case first = cases.get(0);
         boolean isPrecondition = claim.kind() == Claim.Kind.ASSUME;
-        BreakingRun run = isPrecondition ? null : BreakingRun.findAmong(tested.runsOf(first), first, claim);
+        BreakingRun run = isPrecondition ? null : BreakingRun.findAmong(column.runsOf(first), first, claim);
         return doesNotHold(Cause.BROKEN, cases, remark, run);
     }
 
     /** The result for a claim that does not hold in these cases. {@code remark} is appended to its message. */
     private UnmetClaim doesNotHold(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
-        String values = "";
-        if (namesCases) {
-            // If one choice for "any" would have been enough, then all have failed, and listing them would say nothing.
-            values = onTested.needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
-        }
-        String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + remark;
+        String where = namesCases ? describeBreaking(cases) : "";
+        String message = "does not hold" + (where.isEmpty() ? "" : " for " + where) + remark;
         return new UnmetClaim(test, claim, cause, message, run);
+    }
+
+    /** Names cases, as in {@code n=1 any: fork}, where fork is the call that was chosen for the line {@code any}. */
+    private String describeBreaking(List<Litmus.Case> cases) {
+        if (evaluation.needsOneWitness()) {
+            // Such a claim is broken only if no chosen call satisfies it. So say just "n=1", without all those calls.
+            return test.describeValues(cases);
+        }
+        return test.describe(cases);
     }
 
     /** The result for a claim about which the runs say too little. */

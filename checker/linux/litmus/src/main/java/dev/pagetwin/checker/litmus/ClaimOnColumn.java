@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>A {@code require} or {@code forbid} claim must hold in all 100 cases.
  *   <li>An {@code exists} claim must hold in one case of each family. Such a case is a <em>witness</em>.
- *   <li>An {@code assume} claim is a precondition of the test. The other claims ignore a case that does not meet it.
+ *   <li>An {@code assume} claim is a precondition of the test. The other claims ignore a case that does not meet it. So
+ *       it may rule out most of the 50 calls, but it needs a witness too, or nothing would be left to test.
  * </ul>
  *
  * <p>The <em>outcome</em> of a run has the values that its calls have reported. A value can be unknown, for example if
@@ -42,8 +43,8 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     }
 
     /**
-     * Whether one witness proves the claim for its whole family. Besides {@code exists}, that is true of {@code assume}
-     * in a test with {@code any}. There the precondition just selects the interesting cases, so one of them is enough.
+     * Whether one witness proves the claim for its whole family. In a test without {@code any}, an {@code assume} claim
+     * is judged like {@code require} instead.
      */
     boolean needsOneWitness() {
         return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAnyLine());
@@ -59,28 +60,35 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
     List<Litmus.Case> breakingCases() {
         List<Litmus.Case> breaking = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(casesLeftToJudge())) {
-            // A missing run, or a run with an unknown value, might have made its case a witness.
-            boolean mayHideWitness =
-                    claim.kind() == Claim.Kind.EXISTS && !family.stream().allMatch(this::isFullyKnown);
-            if (!mayHideWitness) {
+            if (!mayHaveUnseenWitness(family)) {
                 family.stream().filter(this::breaks).forEach(breaking::add);
             }
         }
         return breaking;
     }
 
+    /**
+     * Whether a missing run, or an unknown value, might have satisfied an {@code exists} claim. The other kinds of
+     * claim are broken by an outcome that was seen, and more outcomes cannot undo that.
+     */
+    private boolean mayHaveUnseenWitness(List<Litmus.Case> family) {
+        return claim.kind() == Claim.Kind.EXISTS && !family.stream().allMatch(this::isFullyKnown);
+    }
+
     private boolean breaks(Litmus.Case testCase) {
-        if (claim.holdsFor(testCase, knownOutcomes(testCase))) {
-            return false;
-        }
-        return claim.kind() == Claim.Kind.ASSUME || meetsPreconditions(testCase);
+        return !claim.holdsFor(testCase, knownOutcomes(testCase)) && !isExcusedByPreconditions(testCase);
+    }
+
+    /** A case that does not meet the preconditions is excused from all claims, except the preconditions themselves. */
+    private boolean isExcusedByPreconditions(Litmus.Case testCase) {
+        return claim.kind() != Claim.Kind.ASSUME && !meetsPreconditions(testCase);
     }
 
     boolean certainlyHoldsFor(Litmus.Case testCase) {
         return isFullyKnown(testCase) && claim.holdsFor(testCase, outcomesOf(testCase));
     }
 
-    /** Whether no run of a case is missing, and every run knows all values that the claim is about. */
+    /** Whether no run of a case is missing, and none of the values that the claim is about is unknown. */
     private boolean isFullyKnown(Litmus.Case testCase) {
         return column.isComplete(testCase) && claim.isKnownIn(outcomesOf(testCase));
     }
@@ -97,7 +105,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         return true;
     }
 
-    /** The outcomes of a case that know all values that the claim is about. */
+    /** The outcomes of a case, without those in which a value that the claim is about is unknown. */
     private List<RunOutcome> knownOutcomes(Litmus.Case testCase) {
         return outcomesOf(testCase).stream()
                 .filter(outcome -> claim.isKnownIn(List.of(outcome)))

@@ -60,8 +60,9 @@ record ClaimParser(
                 addSelection(word, selectedValues);
             }
         }
-        LitmusWord endOfLine = LitmusWord.wordOrEndOfLine(words, words.size());
-        endOfLine.rejectUnless(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
+        if (termWords.isEmpty()) {
+            throw LitmusWord.wordOrEndOfLine(words, words.size()).unexpected("CALL:FACT such as 5:tag=1");
+        }
 
         List<Litmus.Case> selectedCases = cases.stream()
                 .filter(testCase -> testCase.hasValuesAmong(selectedValues))
@@ -89,8 +90,8 @@ record ClaimParser(
     }
 
     /**
-     * Finds a value among those of the variable's {@code for} line. For example, {@code for n in 1..cont} may have
-     * declared the numbers 1 to 16. Then the value {@code cont} is found as 16.
+     * Returns a selected value in the spelling of the variable's {@code for} line. For example, {@code for n in 1..16}
+     * declares numbers. The selection {@code n=cont} is then evaluated, and gives 16 with 4K pages.
      */
     private String findDeclaredValue(LitmusWord word, String value, List<String> declared) {
         if (declared.contains(value)) {
@@ -117,8 +118,10 @@ record ClaimParser(
     private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> selectedCases) {
         Matcher parts = TERM.matcher(word.text());
         word.rejectUnless(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
-        Fact fact = parseFact(
-                word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), selectedCases);
+        // These two groups always match. String.valueOf only tells the nullness checker so.
+        String label = String.valueOf(parts.group("call"));
+        String factName = String.valueOf(parts.group("fact"));
+        Fact fact = parseFact(word, label, factName, selectedCases);
         boolean negated = parts.group("not") != null;
         Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
         word.rejectUnless(
@@ -129,7 +132,7 @@ record ClaimParser(
         boolean isOperandAFact = operand.contains(":"); // as in 5:tag=3:tag
         if (isOperandAFact) {
             Fact compared = parseComparedFact(word, fact, operand, selectedCases);
-            return new Claim.Term(fact, negated, relation, /* valuesByVariables= */ Map.of(), compared);
+            return new Claim.Term(fact, negated, relation, Map.of(), compared);
         }
         Map<Map<String, String>, List<String>> values = parseValuesByCase(word, fact, relation, operand, selectedCases);
         return new Claim.Term(fact, negated, relation, values, /* comparedFact= */ null);
@@ -184,13 +187,14 @@ record ClaimParser(
         word.rejectUnless(left.type() == right.type(), "two facts of one kind");
         // A call has a single result, and a single value of each measure (a cost or counter, such as 5:faults). Other
         // facts are compared page by page, so the two calls must have the same type and length.
-        boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
+        if (left.type() == Fact.Type.MEASURE || left.type() == Fact.Type.RESULT) {
+            return right;
+        }
         for (Litmus.Case testCase : selectedCases) {
             Call first = testCase.program().calls().get(left.call());
             Call second = testCase.program().calls().get(right.call());
             word.rejectUnless(
-                    !perPage || (first.type() == second.type() && first.len() == second.len()),
-                    "two calls of one type and length");
+                    first.type() == second.type() && first.len() == second.len(), "two calls of one type and length");
         }
         return right;
     }
@@ -208,9 +212,9 @@ record ClaimParser(
     /** Throws {@link BadInput} unless the fact's call reports that fact in this program. */
     private static void checkReported(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
-        // Every call reports at least its result, unless it gets SIGKILL.
         List<String> reported = RunOutcome.factNamesShownBy(call);
-        word.rejectUnless(!reported.isEmpty(), "a call that is not killed");
+        boolean isKilled = reported.isEmpty(); // only a call that gets SIGKILL does not even report a result
+        word.rejectUnless(!isKilled, "a call that is not killed");
         CallMeasure measure = CallMeasure.named(fact.name());
         if (measure != null) {
             measure.requireMeasurable(word, program, fact.call());
@@ -225,15 +229,18 @@ record ClaimParser(
         }
     }
 
-    /** The argument fail-nth makes an allocation fail. Some calls are then repeated, and so have no single result. */
+    /**
+     * The argument {@code fail-nth} makes an allocation fail. pagetwin then repeats some calls, so they have no single
+     * result that a claim could be about.
+     */
     private static void checkNotRetried(LitmusWord word, Call call, Program program) {
-        if (Variant.isRetriedAfterInjectedFailure(program, call)) {
-            // On a kernel, the setting unchecked=yes prevents the repetition of most calls. If it would here, say so.
-            String onKernels = Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call)
-                    ? ""
-                    : " (on a kernel, not with setup unchecked=yes)";
-            throw word.unexpected("a fact of a later call: " + call.type().text()
-                    + " is repeated if fail-nth has failed it" + onKernels);
+        if (!Variant.isRetriedAfterInjectedFailure(program, call)) {
+            return;
         }
+        // With the setting unchecked=yes, a kernel repeats only fork. Tell the user if that would help.
+        boolean uncheckedWouldHelp = !Variant.isRetriedAfterInjectedFailure(program.asUnchecked(), call);
+        String hint = uncheckedWouldHelp ? " (on a kernel, not with setup unchecked=yes)" : "";
+        throw word.unexpected(
+                "a fact of a later call: " + call.type().text() + " is repeated if fail-nth has failed it" + hint);
     }
 }

@@ -39,14 +39,18 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
         return new ColumnComparison(columns, hidden);
     }
 
+    /**
+     * Whether only some of the outcomes have a value for a fact. A fact that is equally unknown in all of them does not
+     * count, since it does not split them into several rows.
+     */
     private static boolean isKnownOnlyInSome(Fact fact, List<RunOutcome> outcomes) {
         boolean isMissingSomewhere = !outcomes.stream().allMatch(fact::isIn);
-        boolean isPartlyUnknown = fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes);
-        return isMissingSomewhere || isPartlyUnknown;
+        boolean isUnknownSomewhere = fact.isUnknownIn(outcomes);
+        return isMissingSomewhere || (isUnknownSomewhere && fact.variesAmong(outcomes));
     }
 
     private static boolean hasDesign(List<Column> columns) {
-        return columns.get(0).isModel(); // the designs come first
+        return columns.stream().anyMatch(Column::isModel);
     }
 
     /** The runs of a case in each column, without the hidden facts. */
@@ -93,8 +97,8 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
 
     /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
     private boolean hasOutcomeMissingFrom(Litmus.Case testCase, Column column, Column other) {
-        List<RunOutcome> outcomes = outcomesToCompare(testCase, column, other);
-        List<RunOutcome> otherOutcomes = outcomesToCompare(testCase, other, column);
+        List<RunOutcome> outcomes = outcomesToCompare(column, testCase, /* counterpart= */ other);
+        List<RunOutcome> otherOutcomes = outcomesToCompare(other, testCase, /* counterpart= */ column);
         return outcomes.stream().anyMatch(outcome -> !isAmong(outcome, otherOutcomes));
     }
 
@@ -108,22 +112,28 @@ record ColumnComparison(List<Column> columns, Set<Fact> hidden) {
     }
 
     /**
-     * The outcomes of {@code column} that are compared with {@code other}: usually all. But the model can imitate
-     * several Linux releases. If it imitates 6.12 and {@code other} is a 6.12 kernel, only the outcomes for 6.12 count.
+     * The outcomes of {@code column} that are compared with its counterpart: usually all. But the model can imitate
+     * several Linux releases. If the counterpart is a 6.12 kernel, only the model's outcomes for 6.12 count, provided
+     * that it imitates 6.12.
      */
-    private static List<RunOutcome> outcomesToCompare(Litmus.Case testCase, Column column, Column other) {
+    private static List<RunOutcome> outcomesToCompare(Column column, Litmus.Case testCase, Column counterpart) {
         CaseRuns runs = column.runsOf(testCase);
-        if (other.isModel()) {
+        if (counterpart.isModel()) {
             return runs.outcomes();
         }
-        String kernelRelease = other.releases().get(0); // a kernel has only one
+        String kernelRelease = counterpart.releases().get(0); // a kernel has only one
         return column.releases().contains(kernelRelease) ? runs.outcomesOn(kernelRelease) : runs.outcomes();
     }
 
     /**
-     * Whether a row of the table seems to be missing from some column, but only because of unknown facts. If the test
-     * asks for {@code young}, the two outcomes in the class comment's example get separate rows. The design's row then
-     * has a count of 0 in the kernel's column, although the two do not really differ.
+     * Whether a row looks like a difference between the columns, but only because a fact is unknown. For example, a
+     * test asks for {@code young}, so that fact cannot be hidden. This is true of the second row:
+     *
+     * <pre>
+     * design  kernel  outcome
+     *      0       1  tag=1 young=yes
+     *      1       0  tag=1 young=unknown
+     * </pre>
      *
      * @param shown the row's outcome, without the hidden facts
      */

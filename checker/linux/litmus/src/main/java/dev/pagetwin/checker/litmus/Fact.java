@@ -20,31 +20,34 @@ import java.util.Set;
  * @param call the index of the call, from 0. So it is 4 for {@code 5:tag}
  */
 public record Fact(int call, String name) {
-    /**
-     * The kinds of fact. Each constant gives the possible values, and then the usual value. {@link RunOutcome#NOTHING}
-     * there means that no value is the usual one.
-     */
+    /** The kinds of fact. Each constant gives its {@link #range}, and its {@link #usual} value if it has one. */
     enum Type {
         /** What the call returns. It may also be the name of an error. */
         RESULT("0.." + Arg.PAGES.max(), "0"),
-        SIGNAL(String.join(",", RunOutcome.SIGNALS), RunOutcome.SIGNALS.get(Observation.Fault.NONE.ordinal())),
+        SIGNAL(String.join(",", RunOutcome.SIGNALS), RunOutcome.signalName(Observation.Fault.NONE)),
         /** The byte that fills a granule. The highest value, {@code TORN}, stands for a mix of bytes. */
-        DATA("0.." + Content.TORN, RunOutcome.NOTHING),
-        TAG("0.." + Arg.TAG.max(), RunOutcome.NOTHING),
+        DATA("0.." + Content.TORN),
+        TAG("0.." + Arg.TAG.max()),
         /** A NUMA node. */
         NODE("0,1", "0"),
+        /** How many users a page or a swap slot has. */
         MAPCOUNT("0.." + Arg.PAGES.max(), "0"),
-        /** The order of a folio. */
-        ORDER("0..18", RunOutcome.NOTHING),
+        /** The order of a folio: it has 2 to the power of this many pages. With 4K pages, order 18 is 1 GB. */
+        ORDER("0..18"),
         /** A cost or a counter, such as the number of page faults. */
-        MEASURE("a number", RunOutcome.NOTHING),
-        FLAG(RunOutcome.YES + "," + RunOutcome.NO, RunOutcome.NOTHING);
+        MEASURE("a number"),
+        FLAG(RunOutcome.YES + "," + RunOutcome.NO);
 
         /** The possible values, as a list such as {@code 0,1} or {@code 0..18}. For {@link #MEASURE}, a description. */
         private final String range;
 
         /** The unremarkable value. A printed table of outcomes leaves the fact out if every outcome has this value. */
         private final String usual;
+
+        /** A type of which every value is worth printing. */
+        Type(String range) {
+            this(range, RunOutcome.NOTHING);
+        }
 
         Type(String range, String usual) {
             this.range = range;
@@ -125,7 +128,7 @@ public record Fact(int call, String name) {
     /** The value for one page or granule. If the fact has a single value, that value applies to every page. */
     String valueIn(RunOutcome outcome, int page) {
         List<String> values = valuesIn(outcome);
-        // The remainder makes a single value, or any shorter list, repeat.
+        // The list starts over at its end. For a single value, the index is thus always 0.
         return values.get(page % values.size());
     }
 

@@ -31,7 +31,7 @@ public final class JointTable {
     /** A column. {@code table} holds the runs on this column's design or kernel alone. */
     private record HeadedColumn(String heading, OutcomeTable<?> table) {
         /** The runs of this column's design or kernel. */
-        Column tested() {
+        Column runs() {
             return table.tested();
         }
     }
@@ -44,7 +44,7 @@ public final class JointTable {
     public void add(String heading, OutcomeTable<?> table) {
         columns.add(new HeadedColumn(heading, table));
         // false sorts before true, so the designs (isModel) come first.
-        columns.sort(Comparator.comparing(column -> !column.tested().isModel()));
+        columns.sort(Comparator.comparing(column -> !column.runs().isModel()));
     }
 
     public boolean isEmpty() {
@@ -52,16 +52,17 @@ public final class JointTable {
     }
 
     /**
-     * Finds the gaps. Call this after adding the kernels' columns, and before adding the designs' columns.
+     * Finds the gaps. This treats every column as a real kernel's, so call it after adding the kernels, and before
+     * adding the designs.
      *
      * @param pageSize the model's page size. Kernels with another page size are not compared
-     * @param allowed given a case and a Linux release, returns every outcome that the model allows with pagetwin's own
-     *     implementation. The list is empty if these outcomes are not known
+     * @param allowedByCaseAndRelease given a case and a Linux release such as "6.12", returns every outcome that the
+     *     model allows with pagetwin's own implementation. The list is empty if these outcomes are not known
      */
-    public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<RunOutcome>> allowed) {
+    public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<RunOutcome>> allowedByCaseAndRelease) {
         for (HeadedColumn column : columns) {
             if (column.table.test().pageSize() == pageSize) {
-                gaps.addGapsOf(column.table, allowed);
+                gaps.addGapsOf(column.table, allowedByCaseAndRelease);
             }
         }
     }
@@ -128,15 +129,15 @@ public final class JointTable {
 
     /** The test, with the union of the cases that the columns have run. */
     public Litmus test() {
-        Map<Object, Litmus.Case> cases = new LinkedHashMap<>();
+        Map<Object, Litmus.Case> casesByKey = new LinkedHashMap<>();
         for (HeadedColumn column : columns) {
-            column.table.test().cases().forEach(testCase -> cases.putIfAbsent(testCase.key(), testCase));
+            column.table.test().cases().forEach(testCase -> casesByKey.putIfAbsent(testCase.key(), testCase));
         }
-        return columns.get(0).table.test().withCases(List.copyOf(cases.values()));
+        return columns.get(0).table.test().withCases(List.copyOf(casesByKey.values()));
     }
 
     private ColumnComparison compareColumns(Litmus test) {
-        List<Column> compared = columns.stream().map(HeadedColumn::tested).toList();
+        List<Column> compared = columns.stream().map(HeadedColumn::runs).toList();
         return ColumnComparison.of(test, compared, /* alwaysShown= */ gaps.differingFacts());
     }
 

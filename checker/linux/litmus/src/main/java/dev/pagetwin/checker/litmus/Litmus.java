@@ -73,10 +73,11 @@ public record Litmus(
      * One concrete program of a test.
      *
      * @param valueByVariable the value of each variable, in the order of the file
-     * @param sweptFailureCall the index of the call with {@code fail-nth=*}, whose allocations are failed in turn; or
-     *     {@link Program#NO_CALL}
-     * @param sweptDelayCall the index of the call with {@code delay=*}, which is preempted at each point in turn; or
-     *     {@link Program#NO_CALL}
+     * @param sweptFailureCall the index of the call with {@code fail-nth=*}, or {@link Program#NO_CALL}. To
+     *     <em>sweep</em> is to try every value for the {@code *}: one run fails the call's first allocation, the next
+     *     run its second, and so on
+     * @param sweptDelayCall the index of the call with {@code delay=*}, or {@link Program#NO_CALL}. Each run preempts
+     *     that call at another point
      * @param facts the facts that the test asks to see, such as a call's result or the tag that it reads
      * @param anyChoice the calls that stand for the {@code any} lines
      */
@@ -102,15 +103,16 @@ public record Litmus(
             if (!anyChoice.hasAnyLine()) {
                 return program;
             }
-            long callsFromFile = anyChoice.programIndexes().stream()
+            int keptCallsOfFile = (int) anyChoice.programIndexes().stream()
                     .filter(index -> index != Program.NO_CALL)
                     .count();
-            return program.firstCalls(
-                    (int) callsFromFile + anyChoice.chosenCalls().size());
+            int callsForAnyLines = anyChoice.chosenCalls().size();
+            return program.firstCalls(keptCallsOfFile + callsForAnyLines);
         }
 
         /**
-         * Identifies the case within its test. The key is the same for every page size, although the program is not.
+         * A map key that identifies the case within its test. The case itself would not do, because its program changes
+         * with the page size.
          */
         public Object key() {
             return List.of(valueByVariable, anyChoice);
@@ -153,11 +155,12 @@ public record Litmus(
         private boolean hasFixedDelay(int index) {
             Call call = program.calls().get(index);
             if (call.has(Arg.RESUME)) {
-                return true; // resume= is the time until a preempted thread goes on
+                return true; // resume= is a fixed time too: how long the preempted thread waits
             }
-            // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*.
-            boolean racesOrIsKilled = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
-            return racesOrIsKilled && index != sweptDelayCall;
+            // A racing thread starts, or SIGKILL arrives, after a delay. That is fixed, unless the call has delay=*.
+            boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
+            boolean onlySleeps = call.type() == CallType.SLEEP;
+            return isInterrupted && !onlySleeps && index != sweptDelayCall;
         }
 
         /**
@@ -206,14 +209,15 @@ public record Litmus(
     /**
      * This test with only the cases that can run.
      *
-     * @param leftOut for each case that cannot run, the values of its variables
+     * @param affectedFamilies the families that have a case that cannot run, each given by the values of its variables
      */
-    Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
-        Set<Map<String, String>> partlyRunnable = runnable.stream()
+    Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> affectedFamilies) {
+        // A family without a runnable case is gone altogether, so remember only the others.
+        Set<Map<String, String>> incompleteFamilies = runnable.stream()
                 .map(Case::valueByVariable)
-                .filter(leftOut::contains)
+                .filter(affectedFamilies::contains)
                 .collect(Collectors.toSet());
-        return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, partlyRunnable);
+        return new Litmus(name, text, pageSize, question, labels, callTexts, runnable, claims, incompleteFamilies);
     }
 
     /** Whether this case's family had further choices for {@code any}, which were skipped because they cannot run. */
@@ -277,15 +281,16 @@ public record Litmus(
         if (!hasAnyLine()) {
             return describeValues(described);
         }
-        // Families with the same chosen calls share one entry. One case of a family is enough to get its values.
-        Map<String, List<Case>> firstCasesByChoices = new LinkedHashMap<>();
+        // Families with the same chosen calls share one entry, as n=1 and n=2 do in "n=1,2 any: fork".
+        Map<String, List<Case>> casesByChoices = new LinkedHashMap<>();
         for (List<Case> family : families(described)) {
             String choices =
                     AnyChoice.describe(family.stream().map(Case::anyChoice).toList());
-            firstCasesByChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
+            Case representative = family.get(0); // all cases of a family have the same values
+            casesByChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(representative);
         }
         StringJoiner entries = new StringJoiner("; ");
-        firstCasesByChoices.forEach((choices, first) -> entries.add((describeValues(first) + " " + choices).strip()));
+        casesByChoices.forEach((choices, sharing) -> entries.add((describeValues(sharing) + " " + choices).strip()));
         return entries.toString();
     }
 

@@ -33,8 +33,8 @@ import java.util.stream.Collectors;
  */
 final class LitmusParser {
     /**
-     * The most calls in a test. A program on a real kernel may have twice as many. The spare half is for the calls that
-     * pagetwin adds when it tries each timing of a race ({@code delay=*}).
+     * The most calls in a test. A real kernel can be given 4096, but pagetwin needs room for calls of its own, which it
+     * adds when it tries each timing of a race ({@code delay=*}).
      */
     private static final int MAX_CALLS = 2048;
 
@@ -132,7 +132,7 @@ final class LitmusParser {
         if (claimKind != null) {
             claimLines.add(new ClaimLine(claimKind, words));
         } else if (first.text().equals("show")) {
-            LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(words.size() > 1, "CALL:FACT such as 5:faults");
+            requireSecondWord(words, "CALL:FACT such as 5:faults");
             showWords.addAll(words.subList(1, words.size()));
         } else if (first.text().equals("for")) {
             variables.declare(words);
@@ -146,18 +146,25 @@ final class LitmusParser {
         }
     }
 
+    private static void requireSecondWord(List<LitmusWord> words, String expected) {
+        if (words.size() < 2) {
+            throw LitmusWord.wordOrEndOfLine(words, 1).unexpected(expected);
+        }
+    }
+
     /** Adds a call. A label such as {@code 5} or {@code a:} may come before it. */
     private void addCall(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
-        // A counterexample file starts with "cex". The user has probably passed the wrong file.
-        first.rejectUnless(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
+        // The user may have passed a counterexample file by mistake. Such a file has a header that starts with "cex".
+        boolean isCexHeader = first.text().equals("cex");
+        first.rejectUnless(!isCexHeader, "calls with no header; pagetwin replay runs a counterexample");
         boolean labelled = first.text().matches("\\d+|\\w+:");
         String label = labelled ? first.text().replace(":", "") : Integer.toString(callLines.size() + 1);
         if (labels.contains(label)) {
             throw first.mistake("a second call is named " + label + "; give it another name, as in a: read");
         }
         if (labelled) {
-            LitmusWord.wordOrEndOfLine(words, 1).rejectUnless(words.size() > 1, "a call such as mmap");
+            requireSecondWord(words, "a call such as mmap");
         }
         first.rejectUnless(callLines.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
         labels.add(label);
@@ -175,7 +182,8 @@ final class LitmusParser {
                 line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
         anyLines.put(callLines.size(), new AnyExpander.AnyLine(line, maxCalls));
         // A call that does nothing holds the line's place until AnyExpander replaces it.
-        callLines.add(List.of(line.withTextAt(/* offset= */ 0, AnyExpander.PLACEHOLDER.text())));
+        LitmusWord placeholder = new LitmusWord(name, line.line(), line.column(), AnyExpander.PLACEHOLDER.text());
+        callLines.add(List.of(placeholder));
     }
 
     private List<Litmus.Case> buildCases() {

@@ -91,7 +91,8 @@ public record OutcomeTable<C extends Column>(
     public List<Program> firstProgramOfEachOutcome() {
         Map<RunOutcome, Program> first = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
-            tested.runsOf(testCase).tallies().forEach((outcome, tally) -> first.putIfAbsent(outcome, tally.program()));
+            Map<RunOutcome, CaseRuns.Tally> runsByOutcome = tested.runsOf(testCase).tallies();
+            runsByOutcome.forEach((outcome, runs) -> first.putIfAbsent(outcome, runs.program()));
         }
         return List.copyOf(first.values());
     }
@@ -124,8 +125,8 @@ public record OutcomeTable<C extends Column>(
         }
         List<Exemption> exemptions = new ArrayList<>();
         for (Exemption exemption : Exemption.values()) {
-            // DEAD_ASID excuses the missing TLB flush when a process exits. Only the runs on the patched kernel go on
-            // until their processes exit, so this exemption cannot be compared.
+            // DEAD_ASID excuses the missing TLB flush when a process exits. The runs on the base stop before their
+            // processes exit, and those on the patched kernel do not. So DEAD_ASID would wrongly look new.
             if (exemption != Exemption.DEAD_ASID
                     && tested.needsExemption(exemption)
                     && !unpatched.needsExemption(exemption)) {

@@ -33,8 +33,8 @@ final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
 
     /**
-     * Identifies a row of runs that have failed a check, and so have no outcome. {@code failedBy} says for each column
-     * whether it has failed for this reason.
+     * The map key of a row of runs that have failed a check. Cases share a row only if the same columns have failed,
+     * for the same reason. So {@code failedBy}, which has a flag for each column, is there just for {@code equals}.
      */
     private record FailedRow(String reason, List<Boolean> failedBy) {}
 
@@ -67,10 +67,10 @@ final class OutcomeText {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
-        String beforeFacts = failed.isEmpty() ? " -> always " : " -> in the runs that pass, ";
+        String sharedFactsPrefix = failed.isEmpty() ? " -> always " : " -> in the runs that pass, ";
         for (int call = 0; call < test.callTexts().size(); call++) {
             if (facts.hasFactsOf(call)) {
-                lines.addAll(callLines(call, beforeFacts));
+                lines.addAll(callLines(call, sharedFactsPrefix));
             }
         }
         lines.add(aligned(headings) + "outcome");
@@ -81,9 +81,9 @@ final class OutcomeText {
     }
 
     /** A call with its shared facts, such as {@code 4: ldg -> always tag=1}. A long line is wrapped. */
-    private List<String> callLines(int call, String beforeFacts) {
+    private List<String> callLines(int call, String sharedFactsPrefix) {
         List<String> shared = facts.sharedTextsOf(call);
-        String suffix = shared.isEmpty() ? "" : beforeFacts + String.join(" ", shared);
+        String suffix = shared.isEmpty() ? "" : sharedFactsPrefix + String.join(" ", shared);
         return Wrap.words(
                 "  " + test.labels().get(call) + ": ", test.callTexts().get(call) + suffix);
     }
@@ -130,7 +130,10 @@ final class OutcomeText {
         return failed;
     }
 
-    /** The text of a row: its varying facts, its cases, and any remark. */
+    /**
+     * The text of a row: its varying facts, its cases, and any remark. If the model has the outcome only when it
+     * imitates one particular Linux release, the text names that release.
+     */
     private String rowText(OutcomeRowKey row, List<Litmus.Case> cases) {
         String release = row.release().isEmpty() ? "" : " (model: only as Linux " + row.release() + ")";
         String remark = row.remark() == OutcomeRowKey.RowRemark.NONE ? "" : " (" + row.remark().text + ")";

@@ -41,11 +41,11 @@ record PartialCase(
 
     /** Returns a copy with one of the file's calls added. An undefined call, like a read after an exit, is dropped. */
     PartialCase withCallFromFile(Call call) {
-        // A call carries the error that it must return, if any. The chosen calls have changed the state, so compute
+        // A call's argument error= says which error it must return. The chosen calls have changed the state, so compute
         // that error again. A test with unchecked=yes does not check results.
-        Call withError = memory.isUnchecked() ? call : Errors.withDocumentedError(memory, call);
-        Memory after = memoryAfter(withError);
-        return after == null ? this : new PartialCase(caseInFile, after, append(calls, withError), chosen, lineStarts);
+        Call updated = memory.isUnchecked() ? call : Errors.withDocumentedError(memory, call);
+        Memory after = memoryAfter(updated);
+        return after == null ? this : new PartialCase(caseInFile, after, append(calls, updated), chosen, lineStarts);
     }
 
     /** Returns a copy with a call added for an {@code any} line, or null if the call is undefined. */
@@ -57,9 +57,13 @@ record PartialCase(
                 : new PartialCase(caseInFile, after, append(calls, call), append(chosen, call), lineStarts);
     }
 
-    /** The state after a call, as if the call raced with nothing. Null if the call is undefined. */
+    /**
+     * The state after a call, or null if the call is undefined. Only its VMAs matter here. Calls are added one at a
+     * time, so a race is ignored until {@link #finish} checks it.
+     */
     private @Nullable Memory memoryAfter(Call call) {
-        return new Step(call.with(Arg.RACE, 0)).predictVmas(memory);
+        Call withoutRace = call.with(Arg.RACE, 0);
+        return new Step(withoutRace).predictVmas(memory);
     }
 
     /**
@@ -68,13 +72,7 @@ record PartialCase(
      * @param anyLines the indexes of the {@code any} lines
      */
     Litmus.@Nullable Case finish(Set<Integer> anyLines) {
-        // For each line: the index of its call in the program, or NO_CALL for an any line or a dropped call.
-        List<Integer> programIndexes = new ArrayList<>();
-        for (int line = 0; line < lineStarts.size(); line++) {
-            boolean isKept = !anyLines.contains(line) && countCallsOfLines(line, line) == 1;
-            int start = lineStarts.get(line);
-            programIndexes.add(isKept ? start : Program.NO_CALL);
-        }
+        List<Integer> programIndexes = programIndexesOfLines(anyLines);
         List<Call> finalCalls = callsWithRacesRecounted(programIndexes);
         if (finalCalls == null) {
             return null;
@@ -98,6 +96,20 @@ record PartialCase(
     }
 
     /**
+     * For each line, the index of its call in the program. An {@code any} line, or a line whose call was dropped, has
+     * {@link Program#NO_CALL}. The example in the class comment gives {@code [0, NO_CALL, 3]}.
+     */
+    private List<Integer> programIndexesOfLines(Set<Integer> anyLines) {
+        List<Integer> programIndexes = new ArrayList<>();
+        for (int line = 0; line < lineStarts.size(); line++) {
+            int start = lineStarts.get(line);
+            boolean hasOwnCall = !anyLines.contains(line) && callIndexAfter(line) > start;
+            programIndexes.add(hasOwnCall ? start : Program.NO_CALL);
+        }
+        return programIndexes;
+    }
+
+    /**
      * In the file, a call with {@code race=N} races with the next N lines, which run in a second thread. These lines
      * may have produced more or fewer than N calls. Returns the calls with N corrected. Null if either thread is left
      * without a call, or the second has too many.
@@ -108,7 +120,7 @@ record PartialCase(
             int racingLines = caseInFile.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
                 int index = programIndexes.get(line);
-                int racingCalls = countCallsOfLines(line + 1, line + racingLines);
+                int racingCalls = callIndexAfter(line + racingLines) - lineStarts.get(line + 1);
                 if (index == Program.NO_CALL || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
                     return null;
                 }
@@ -118,20 +130,20 @@ record PartialCase(
         return recounted;
     }
 
-    /** How many calls the lines from {@code first} to {@code last}, inclusive, have produced. */
-    private int countCallsOfLines(int first, int last) {
-        int end = last + 1 == lineStarts.size() ? calls.size() : lineStarts.get(last + 1);
-        return end - lineStarts.get(first);
+    /** The index in {@code calls} just after the calls that a line has produced. */
+    private int callIndexAfter(int line) {
+        return line + 1 == lineStarts.size() ? calls.size() : lineStarts.get(line + 1);
     }
 
-    /**
-     * Each call is defined by itself, but a race between calls may still be undefined. The program can then run at best
-     * with {@code unchecked=yes}. That is accepted only if the program in the file already has undefined calls.
-     */
+    /** Whether the program's races are acceptable. Two calls that are each defined may be undefined when they race. */
     private boolean mayRunRaces(Program program) {
-        // The program itself if all of it is defined, else a copy with unchecked=yes. Null if it cannot run at all.
         Program runnableForm = Variant.runnableFormOrNull(program);
-        return runnableForm != null && (runnableForm.equals(program) || fileHasUndefinedCalls());
+        if (runnableForm == null) {
+            return false;
+        }
+        // An undefined race runs only with unchecked=yes. Accept that if the file as written needs that setting anyway.
+        boolean needsUnchecked = !runnableForm.equals(program);
+        return !needsUnchecked || fileHasUndefinedCalls();
     }
 
     private boolean fileHasUndefinedCalls() {

@@ -60,14 +60,22 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
      */
     public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
 
+    /** The value of {@link #SIGNAL} for an access that ends in this way. */
+    static String signalName(Observation.Fault fault) {
+        return SIGNALS.get(fault.ordinal());
+    }
+
     /**
-     * The names of the facts that a call shows even if the test does not ask for them. Empty if the process is killed
+     * The names of the facts that a call can report, apart from costs and counters. Empty if the process is killed
      * during the call.
      */
     public static List<String> factNamesShownBy(Call call) {
+        if (call.has(Arg.KILL)) {
+            return List.of();
+        }
         List<String> names = new ArrayList<>(List.of(RESULT));
-        // By default, an observe call reports sample pages. With view=each it reports every page. Its other views
-        // report on the process, the system or the file, and have no facts about pages.
+        // By default, an observe call reports three samples: the first, middle and last page of its range. With
+        // view=each it reports every page. Its other views report on the process, the system or the file.
         boolean observesEachPage = call.is(Arg.VIEW, "each");
         boolean observesSamplePages = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
         if (call.type().isMemoryAccess()) {
@@ -80,7 +88,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
         if (observesEachPage) {
             names.add(ORDER);
         }
-        return call.has(Arg.KILL) ? List.of() : names;
+        return names;
     }
 
     /** Returns the values that a call has for a fact. Calls are numbered from 0. The list is never empty. */
@@ -150,7 +158,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
 
         /** Adds what an access to one granule has shown: its signal, and the data or tag that it has read. */
         public void addAccess(Call call, Observation.Access page, int granule) {
-            add(SIGNAL, SIGNALS.get(page.fault().ordinal()));
+            add(SIGNAL, signalName(page.fault()));
             boolean faulted = page.fault() != Observation.Fault.NONE;
             for (Content.Field field : fieldsReadBy(call)) {
                 add(
@@ -168,8 +176,8 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
     }
 
     /**
-     * The granules whose data and tags a {@code read} call shows. These are the granules that the program writes, or
-     * granule 0 if it writes none. The other granules are checked too, but are not part of the outcome.
+     * The granules of a page whose data and tags go into an outcome. These are the granules that the program writes, or
+     * granule 0 if it writes none. A {@code read} call checks the other granules too, but does not report them.
      */
     public static int[] writtenGranules(Program program) {
         int[] granules = program.calls().stream()
