@@ -124,7 +124,7 @@ public final class KernelView {
     }
 
     /** The page that was pinned at this address, or -1. */
-    public @PfnNo int pin(int mm, @VpnNo int va) {
+    public @PfnNo int pinnedPage(int mm, @VpnNo int va) {
         return k.mms.pins().page(mm, va);
     }
 
@@ -134,7 +134,7 @@ public final class KernelView {
     }
 
     /** Whether the pinned page is still in place: the process has neither unmapped nor moved it since the pin. */
-    public boolean pinPlaced(int mm, @VpnNo int va) {
+    public boolean isPinnedPageInPlace(int mm, @VpnNo int va) {
         return k.mms.pins().isStillMapped(mm, va);
     }
 
@@ -160,7 +160,7 @@ public final class KernelView {
     // ---- frames
 
     /** Whether the frame is free. */
-    public boolean free(@PfnNo int pfn) {
+    public boolean isFree(@PfnNo int pfn) {
         return k.frames.isFree(pfn);
     }
 
@@ -175,7 +175,7 @@ public final class KernelView {
     }
 
     /** Which kernel path, such as reclaim or migration, holds the folio lock. This only reads the lock. */
-    public FolioLock lock(@PfnNo int pfn) {
+    public FolioLock lockHolder(@PfnNo int pfn) {
         return k.frames.lock(pfn);
     }
 
@@ -286,7 +286,7 @@ public final class KernelView {
     }
 
     /** The slot's swap count: the number of swap entries that refer to it. */
-    public int users(@SlotNo int slot) {
+    public int swapCount(@SlotNo int slot) {
         return k.swap.count(slot);
     }
 

@@ -77,7 +77,7 @@ public final class InWords {
         }
         IntStream.range(0, size.frames()).forEach(pfn -> lines.add("page p" + pfn + ": " + page(view, pfn)));
         for (int slot = 0; slot < size.slots(); slot++) {
-            lines.add("slot s" + slot + ": " + view.slotState(slot) + ", swap count " + view.users(slot) + ", data "
+            lines.add("slot s" + slot + ": " + view.slotState(slot) + ", swap count " + view.swapCount(slot) + ", data "
                     + view.slotData(slot));
         }
         return lines;
@@ -96,7 +96,7 @@ public final class InWords {
                 .map(granule -> view.tagMemory(pfn, granule))
                 .toArray();
         String memory = "tag memory " + Arrays.toString(tags);
-        if (view.free(pfn)) {
+        if (view.isFree(pfn)) {
             return "free, " + memory;
         }
         return "data " + view.data(pfn) + ", " + view.tagState(pfn) + ", " + memory + ", refcount " + view.refcount(pfn)

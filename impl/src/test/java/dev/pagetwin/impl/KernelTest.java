@@ -184,7 +184,7 @@ class KernelTest {
     private static Snapshot snapshotAfterUnmap(Kernel k) {
         k.munmap.munmap(0, 0, 1);
         k.zap.zap(0);
-        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
+        assertThat(k.view().isFree(0)).as("page frame 0 is free").isTrue();
         return k.snapshot();
     }
 

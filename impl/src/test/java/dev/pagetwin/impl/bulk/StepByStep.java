@@ -116,7 +116,7 @@ final class StepByStep {
             return false;
         }
         if (view.dirty(pfn)) {
-            if (k.reclaim.writeback(pfn, FailNth.NEVER) != ResultCode.OK || view.free(pfn)) {
+            if (k.reclaim.writeback(pfn, FailNth.NEVER) != ResultCode.OK || view.isFree(pfn)) {
                 return false;
             }
             if (view.writeback(pfn)) {
@@ -132,7 +132,7 @@ final class StepByStep {
 
     private int freeFrame(int from) {
         int at = from;
-        while (at < g.frames() && !view.free(at)) {
+        while (at < g.frames() && !view.isFree(at)) {
             at++;
         }
         return at < g.frames() ? at : Kernel.NONE;
@@ -160,7 +160,7 @@ final class StepByStep {
     }
 
     private void freeSwap(int slot) {
-        if (view.cachedAt(slot) != Ids.NO_PFN && view.users(slot) == 0) {
+        if (view.cachedAt(slot) != Ids.NO_PFN && view.swapCount(slot) == 0) {
             k.freeSwap.freeSwap(view.cachedAt(slot));
         }
     }

@@ -52,7 +52,7 @@ final class TagStorageReview {
                 session.progress(),
                 session.stop(),
                 (workload, resultsSoFar) ->
-                        session.print(new PoliciesReport(resultsSoFar).lines(workload, session.colours())));
+                        session.print(new PoliciesReport(resultsSoFar).workloadLines(workload, session.colours())));
         PoliciesReport report = new PoliciesReport(results);
         session.print(report.legend(session.colours()));
         return report;

@@ -80,7 +80,7 @@ class TagLifeCycleTest {
         for (boolean bypass : new boolean[] {false, true}) {
             Kernel k = tagged(store.get(), DIRECT);
             swapOut(k, 0, 0);
-            assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
+            assertThat(k.view().isFree(0)).as("page frame 0 is free").isTrue();
             swapIn(k, 0, 1, bypass);
             reads(k, 0, 7, 3);
         }
@@ -108,7 +108,7 @@ class TagLifeCycleTest {
         swapOut(k, 0, 0);
         ok(k.fork.fork(0, 1));
         ok(k.fork.copyPte(0, /* dupFails= */ false));
-        assertThat(k.view().users(0)).isEqualTo(2);
+        assertThat(k.view().swapCount(0)).isEqualTo(2);
         swapIn(k, 0, 1, /* bypass= */ false);
         assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isTrue();
         ok(k.swapIn.lookup(1, 0));
@@ -228,7 +228,7 @@ class TagLifeCycleTest {
         assertThat(PteCodec.isPresent(k.view().pte(0, 0)))
                 .as("the PTE is present")
                 .isTrue();
-        assertThat(k.view().users(0)).isZero();
+        assertThat(k.view().swapCount(0)).isZero();
         assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
         reads(k, 0, 7, 3);
         k.checkRep();

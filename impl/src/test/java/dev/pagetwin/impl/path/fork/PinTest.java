@@ -52,7 +52,7 @@ class PinTest {
                 .isEqualTo(ResultCode.failed(Errno.EBUSY));
         k.checkRep();
         assertThat(k.view().pte(0, 0)).isEqualTo(before);
-        assertThat(k.view().users(0)).isZero();
+        assertThat(k.view().swapCount(0)).isZero();
         assertThat(k.view().anonExclusive(0)).as("page frame 0 is exclusive").isTrue();
         assertThat(reverted).containsExactly("mm 0 va 0 pfn 0");
     }
@@ -107,10 +107,10 @@ class PinTest {
         ok(k.pin.pin(1, 0, /* write= */ true));
         ok(k.munmap.munmap(1, 0, 1));
         ok(k.zap.zap(1));
-        assertThat(k.view().free(2)).as("page frame 2 is free").isFalse();
-        assertThat(k.view().pinPlaced(1, 0)).as("the pin is placed").isFalse();
+        assertThat(k.view().isFree(2)).as("page frame 2 is free").isFalse();
+        assertThat(k.view().isPinnedPageInPlace(1, 0)).as("the pin is placed").isFalse();
         ok(k.exit.exit(1));
-        assertThat(k.view().free(2)).as("page frame 2 is free").isTrue();
+        assertThat(k.view().isFree(2)).as("page frame 2 is free").isTrue();
     }
 
     @Test

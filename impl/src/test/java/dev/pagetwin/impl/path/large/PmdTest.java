@@ -90,7 +90,7 @@ class PmdTest {
         ok(k.munmap.munmap(0, FIRST, 4));
         ok(k.zap.zap(0));
         k.checkRep();
-        assertThat(k.view().free(7)).as("page frame 7 is free").isTrue();
+        assertThat(k.view().isFree(7)).as("page frame 7 is free").isTrue();
         assertThatResult(k.zap.zap(0)).isEqualTo(ResultCode.rejected(Rejection.NO_SUCH_CALL));
     }
 
@@ -140,7 +140,7 @@ class PmdTest {
         assertThat(k.view().beginsPmdMapping(0, FIRST))
                 .as("va %d is mapped by a PMD", FIRST)
                 .isTrue();
-        assertThat(k.view().free(4)).as("page frame 4 is free").isTrue();
+        assertThat(k.view().isFree(4)).as("page frame 4 is free").isTrue();
         readsBack(k, 0, FIRST);
     }
 

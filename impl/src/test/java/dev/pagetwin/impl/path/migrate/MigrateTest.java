@@ -65,7 +65,7 @@ class MigrateTest {
         k.checkRep();
         assertThatResult(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
         assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
-        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
+        assertThat(k.view().isFree(0)).as("page frame 0 is free").isTrue();
         assertThat(PteCodec.pfn(k.view().pte(0, 0))).isEqualTo(1);
         assertThat(k.view().dirty(1)).as("page frame 1 is dirty").isTrue();
     }
@@ -85,9 +85,9 @@ class MigrateTest {
         assertThat(PteCodec.migrationDirty(view.pte(0, 0)))
                 .as("the migration entry is dirty")
                 .isTrue();
-        assertThat(view.lock(0)).isEqualTo(FolioLock.MIGRATION);
+        assertThat(view.lockHolder(0)).isEqualTo(FolioLock.MIGRATION);
         ok(k.migrate.copy(0, 1));
-        assertThat(view.lock(1)).isEqualTo(FolioLock.DESTINATION);
+        assertThat(view.lockHolder(1)).isEqualTo(FolioLock.DESTINATION);
         assertThat(view.migrationTo(0)).isEqualTo(1);
         assertThat(view.moved(0))
                 .as("the migration of page frame 0 has moved it")
@@ -107,7 +107,7 @@ class MigrateTest {
         refused(k.migrate.remap(0, 0), Rejection.NOT_MOVED);
         ok(k.migrate.undo(0));
         k.checkRep();
-        assertThat(k.view().free(1)).as("page frame 1 is free").isTrue();
+        assertThat(k.view().isFree(1)).as("page frame 1 is free").isTrue();
         assertThat(k.view().tagState(1)).isEqualTo(TagState.UNTAGGED);
         ok(k.migrate.remap(0, 0));
         ok(k.migrate.finish(0));
@@ -157,8 +157,8 @@ class MigrateTest {
         k.checkRep();
         ok(k.migrate.finish(0));
         k.checkRep();
-        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
-        assertThat(k.view().free(1)).as("page frame 1 is free").isTrue();
+        assertThat(k.view().isFree(0)).as("page frame 0 is free").isTrue();
+        assertThat(k.view().isFree(1)).as("page frame 1 is free").isTrue();
     }
 
     @Test

@@ -95,7 +95,7 @@ class ShmemTest {
         KernelView view = k.view();
         assertThat(view.fileSlot(0)).isZero();
         assertThat(view.filePage(0)).isEqualTo(-1);
-        assertThat(view.users(0)).isEqualTo(1);
+        assertThat(view.swapCount(0)).isEqualTo(1);
         swapIn(k);
         assertThat(view.slotState(0)).isEqualTo(SlotState.FREE);
         assertThat(view.filePage(0)).isEqualTo(1);
@@ -108,10 +108,10 @@ class ShmemTest {
     void writepageLeavesThePageLockedForReclaim() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.pageout.isolate(0));
-        assertThat(k.view().lock(0)).isEqualTo(FolioLock.PAGEOUT);
+        assertThat(k.view().lockHolder(0)).isEqualTo(FolioLock.PAGEOUT);
         ok(k.pageout.unmap(0, 0));
         ok(k.pageout.writepage(0, 0, FailNth.NEVER));
-        assertThat(k.view().lock(0)).isEqualTo(FolioLock.RECLAIM);
+        assertThat(k.view().lockHolder(0)).isEqualTo(FolioLock.RECLAIM);
         assertThat(k.view().refcount(0)).isEqualTo(2);
     }
 
@@ -147,7 +147,7 @@ class ShmemTest {
         ok(k.shmem.fault(1, 0, /* write= */ false));
         ok(k.punch.punch(0));
         k.checkRep();
-        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
+        assertThat(k.view().isFree(0)).as("page frame 0 is free").isTrue();
         assertThatResult(k.load.load(1, 0)).isEqualTo(ResultCode.rejected(Rejection.NOT_PRESENT));
     }
 
@@ -175,7 +175,7 @@ class ShmemTest {
         ok(k.migrate.remap(0, 0));
         ok(k.migrate.finish(0));
         k.checkRep();
-        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
+        assertThat(k.view().isFree(0)).as("page frame 0 is free").isTrue();
         assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 }

@@ -131,7 +131,7 @@ final class PackedMemoryManager implements MemoryManager {
         // expectedTags fills the array with the tags that a swap-in would restore, and returns whether any are saved.
         boolean hasSavedTags = view.expectedTags(mm, vpn, slot, tags);
         boolean isExclusive = PteCodec.swapExclusive(view.pte(mm, vpn));
-        int swapCount = view.users(slot);
+        int swapCount = view.swapCount(slot);
         return MappingText.swapEntry(isExclusive, swapCount, view.slotData(slot), hasSavedTags ? tags : null);
     }
 

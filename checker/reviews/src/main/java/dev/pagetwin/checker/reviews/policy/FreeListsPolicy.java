@@ -36,7 +36,7 @@ final class FreeListsPolicy extends Policy {
     public Choice chooseMigrationTarget(boolean tagged) {
         if (tagged) {
             Choice withoutMigration = chooseTagged(memory()::canBeTaggedWithoutMigration);
-            if (!withoutMigration.isRefused()) {
+            if (!withoutMigration.foundNoFrame()) {
                 return withoutMigration;
             }
         }
@@ -52,18 +52,18 @@ final class FreeListsPolicy extends Policy {
         for (FrameFilter preferred : bestFirst) {
             FrameFilter wanted = frame -> allowed.fits(frame) && preferred.fits(frame);
             Choice choice = memory.firstFree(wanted, memory.ordinary(), memory.cma());
-            if (!choice.isRefused()) {
+            if (!choice.foundNoFrame()) {
                 return choice;
             }
         }
-        return Choice.REFUSED;
+        return Choice.NO_FRAME;
     }
 
     /** Prefers a frame whose block already serves only untagged pages, and else takes any frame. */
     private Choice chooseUntagged() {
         FreeList[] lists = {memory().storage(), memory().ordinary(), memory().cma()};
         Choice preferred = memory().firstFree(this::isInBlockOfUntaggedPages, lists);
-        return preferred.isRefused() ? memory().firstFree(ANY_FRAME, lists) : preferred;
+        return preferred.foundNoFrame() ? memory().firstFree(ANY_FRAME, lists) : preferred;
     }
 
     private boolean isInBlockWithTags(@PfnNo int frame) {

@@ -48,7 +48,7 @@ final class Policies {
         @Override
         public Choice chooseFrame(boolean tagged) {
             Choice outsideStorage = memory().firstFree(ANY_FRAME, memory().ordinaryAndCma());
-            if (outsideStorage.isRefused() && !tagged) {
+            if (outsideStorage.foundNoFrame() && !tagged) {
                 return memory().firstFree(ANY_FRAME, memory().storage());
             }
             return outsideStorage;
@@ -62,7 +62,7 @@ final class Policies {
         }
 
         @Override
-        public Claim claimMode() {
+        public Claim whenToReserveBlocks() {
             return Claim.ALWAYS;
         }
     }
@@ -80,7 +80,7 @@ final class Policies {
         public Choice chooseFrame(boolean tagged) {
             if (!tagged) {
                 Choice inStorage = memory().firstFree(ANY_FRAME, memory().storage());
-                if (!inStorage.isRefused()) {
+                if (!inStorage.foundNoFrame()) {
                     return inStorage;
                 }
             }
@@ -151,7 +151,7 @@ final class Policies {
         }
 
         @Override
-        public Claim claimMode() {
+        public Claim whenToReserveBlocks() {
             return Claim.WHEN_TAGGED;
         }
     }

@@ -43,10 +43,10 @@ abstract class Policy {
      */
     public record Choice(@PfnNo int frame, int framesScanned) {
         /** A failed allocation that has scanned no frame. */
-        static final Choice REFUSED = new Choice(Ids.NO_PFN, /* framesScanned= */ 0);
+        static final Choice NO_FRAME = new Choice(Ids.NO_PFN, /* framesScanned= */ 0);
 
         /** Whether the allocation failed. */
-        public boolean isRefused() {
+        public boolean foundNoFrame() {
             return frame == Ids.NO_PFN;
         }
     }
@@ -61,7 +61,7 @@ abstract class Policy {
     }
 
     /** When blocks are reserved for tags. By default, each block is reserved when a page first needs it. */
-    public Claim claimMode() {
+    public Claim whenToReserveBlocks() {
         return Claim.ON_DEMAND;
     }
 
@@ -88,10 +88,10 @@ abstract class Policy {
         PolicyMemory memory = memory();
         if (tagged) {
             Choice withoutMigration = memory.firstFree(memory::canBeTaggedWithoutMigration, listsForTaggedPages());
-            return withoutMigration.isRefused() ? chooseFrame(/* tagged= */ true) : withoutMigration;
+            return withoutMigration.foundNoFrame() ? chooseFrame(/* tagged= */ true) : withoutMigration;
         }
         Choice outsideStorage = memory.firstFree(frame -> !memory.isStorage(frame), memory.ordinaryAndCma());
-        if (!outsideStorage.isRefused()) {
+        if (!outsideStorage.foundNoFrame()) {
             return outsideStorage;
         }
         // The free frames of tag storage are on their own list or on the CMA list, depending on the policy.

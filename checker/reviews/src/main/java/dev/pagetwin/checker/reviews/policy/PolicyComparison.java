@@ -36,7 +36,7 @@ public record PolicyComparison(WorkloadSize size, long seed, List<PolicyMeasurem
                 }
                 Policy policy = policyFactory.get();
                 progress.at(workload.text() + " under " + policy.name(), rows.size(), totalRuns);
-                rows.add(new WorkloadPrograms(policy, workload, size, seed).run());
+                rows.add(new WorkloadSimulation(policy, workload, size, seed).run());
             }
             listener.accept(workload, new PolicyComparison(size, seed, List.copyOf(rows)));
         }

@@ -27,11 +27,11 @@ record PolicyDesign(Policy policy) implements Design {
 
     /** When tag storage is taken back from data use. */
     public Claim claim() {
-        return Claim.valueOf(policy.claimMode().name());
+        return Claim.valueOf(policy.whenToReserveBlocks().name());
     }
 
     /** The frame of a choice, or null. */
     public static @Nullable Pfn frame(Choice choice) {
-        return choice.isRefused() ? null : Pfn.of(choice.frame());
+        return choice.foundNoFrame() ? null : Pfn.of(choice.frame());
     }
 }

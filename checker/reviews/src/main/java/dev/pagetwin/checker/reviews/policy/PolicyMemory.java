@@ -130,7 +130,7 @@ final class PolicyMemory {
     }
 
     /**
-     * The first available frame that passes the filter, trying the lists in order; {@link Choice#REFUSED} if there is
+     * The first available frame that passes the filter, trying the lists in order; {@link Choice#NO_FRAME} if there is
      * none. Only one frame counts as scanned, because a real kernel would keep the frames that pass the filter on a
      * list of their own.
      */
@@ -143,7 +143,7 @@ final class PolicyMemory {
                 }
             }
         }
-        return Choice.REFUSED;
+        return Choice.NO_FRAME;
     }
 
     /** Ordinary memory and CMA, in the order in which they are tried. */

@@ -39,7 +39,7 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     /** The table of one workload. */
-    public List<String> lines(Workload workload, Colours colours) {
+    public List<String> workloadLines(Workload workload, Colours colours) {
         List<String> lines = new ArrayList<>(List.of(""));
         Wrap.words(/* prefix= */ "", workload.text() + ": " + workload.description())
                 .forEach(line -> lines.add(colours.strong(line)));

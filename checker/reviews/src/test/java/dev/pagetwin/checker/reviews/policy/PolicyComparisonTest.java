@@ -89,7 +89,7 @@ class PolicyComparisonTest {
     private static String text(WorkloadSize size, long seed) {
         PoliciesReport report = new PoliciesReport(PolicyComparison.runAll(
                 size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
-        List<String> lines = new ArrayList<>(report.lines(Workload.SERVICES, Colours.PLAIN));
+        List<String> lines = new ArrayList<>(report.workloadLines(Workload.SERVICES, Colours.PLAIN));
         lines.add(Json.of(report.json())
                 .toString()
                 .replace("\"seed\":" + seed, "")

@@ -36,7 +36,7 @@ final class CounterAbstraction {
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
                 // The swap counts.
-                IdMap.of(spec.bounds().slotIds(), id -> view.users(id.index())),
+                IdMap.of(spec.bounds().slotIds(), id -> view.swapCount(id.index())),
                 IdMap.of(
                         framesToSearchForBlocks,
                         id -> beginsStorageBlock(id.index()) ? view.blockUsers(id.index()) : null),
@@ -59,7 +59,7 @@ final class CounterAbstraction {
             }
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
-            if (expectedCounts.swapCount(slot) != view.users(slot)) {
+            if (expectedCounts.swapCount(slot) != view.swapCount(slot)) {
                 return false;
             }
         }

@@ -90,9 +90,9 @@ final class MmAbstraction {
     }
 
     private @Nullable PinnedPage pin(int mm, int va) {
-        Pfn page = PageAbstraction.pfnOrNull(view.pin(mm, va));
+        Pfn page = PageAbstraction.pfnOrNull(view.pinnedPage(mm, va));
         // A pin is "placed" as long as the process has neither unmapped nor moved the page.
-        return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
+        return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.isPinnedPageInPlace(mm, va));
     }
 
     /** The PMD mapping that begins at an address, or null. */

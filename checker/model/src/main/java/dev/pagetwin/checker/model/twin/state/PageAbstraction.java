@@ -51,7 +51,7 @@ final class PageAbstraction {
     }
 
     private boolean isHead(int pfn) {
-        return !view.free(pfn) && view.head(pfn) == pfn;
+        return !view.isFree(pfn) && view.head(pfn) == pfn;
     }
 
     /** The implementation's folio with this head page. */
@@ -64,7 +64,7 @@ final class PageAbstraction {
                 : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn));
         return new Folio(
                 view.order(pfn),
-                view.lock(pfn),
+                view.lockHolder(pfn),
                 destination,
                 view.dirty(pfn),
                 view.writeback(pfn),
@@ -78,7 +78,7 @@ final class PageAbstraction {
      * owner overwrites it. The tags of a page without {@code PG_mte_tagged} read as 0, because no PTE exposes them.
      */
     Page actualPage(int pfn) {
-        int data = view.free(pfn) ? 0 : view.data(pfn);
+        int data = view.isFree(pfn) ? 0 : view.data(pfn);
         TagState state = view.tagState(pfn);
         boolean exclusive = view.anonExclusive(pfn);
         boolean hasTagStorage = view.hasReservedTagStorage(pfn);
@@ -118,7 +118,7 @@ final class PageAbstraction {
         }
         Page specified = spec.page(id);
         TagState state = view.tagState(pfn);
-        boolean matches = specified.data() == (view.free(pfn) ? 0 : view.data(pfn))
+        boolean matches = specified.data() == (view.isFree(pfn) ? 0 : view.data(pfn))
                 && specified.tagState() == state
                 && specified.exclusive() == view.anonExclusive(pfn)
                 && specified.reserved() == view.hasReservedTagStorage(pfn);

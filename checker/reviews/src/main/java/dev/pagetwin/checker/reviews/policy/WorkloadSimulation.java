@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The random choices do not depend on the policy, so all policies see the same actions unless a signal kills a
  * process.
  */
-final class WorkloadPrograms {
+final class WorkloadSimulation {
     /** Pages that a restarted process faults in per tick. */
     private static final int PAGES_PER_TICK = 2;
 
@@ -52,7 +52,7 @@ final class WorkloadPrograms {
 
     private final List<SimulatedProgram> programs = new ArrayList<>();
 
-    WorkloadPrograms(Policy policy, Workload workload, WorkloadSize size, long seed) {
+    WorkloadSimulation(Policy policy, Workload workload, WorkloadSize size, long seed) {
         this.policy = policy;
         this.workload = workload;
         this.size = size;
