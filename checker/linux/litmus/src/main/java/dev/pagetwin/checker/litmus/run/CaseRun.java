@@ -75,15 +75,15 @@ final class CaseRun {
         this.recorder = new CaseRunRecorder(testCase, models, effects, data, kernelChoices, settings, limits);
     }
 
-    /** Makes all calls, and returns what they have shown. That means nothing if the implementation has failed. */
+    /** Makes all calls, and returns what they have shown. Ignore the result if the implementation has failed. */
     RunOutcome makeCalls() throws UnsupportedByModel {
-        int first = 0;
-        while (first < calls.size()) {
+        int next = 0;
+        while (next < calls.size()) {
             // A call with race=N runs in one thread, while the next N calls run in a second thread.
-            int end = Math.min(calls.size(), first + 1 + calls.get(first).get(Arg.RACE));
-            interleave(new CallingThread(first, first + 1), new CallingThread(first + 1, end));
-            first = end;
-            stopBranchingIfStateIsKnown(first);
+            int end = Math.min(calls.size(), next + 1 + calls.get(next).get(Arg.RACE));
+            interleave(new CallingThread(next, next + 1), new CallingThread(next + 1, end));
+            next = end;
+            stopBranchingIfStateIsKnown(next);
         }
         return recorder.outcome();
     }
@@ -116,8 +116,8 @@ final class CaseRun {
             return List.of();
         }
         // A test marks one call with fail-nth=* to have its allocations fail. At most one fails in each run.
-        boolean isMarkedCall = thread.callIndex == testCase.sweptFailureCall();
-        kernelChoices.allowFailure(isMarkedCall && !recorder.hasInjectedFailure());
+        int callWithFailNthStar = testCase.sweptFailureCall();
+        kernelChoices.allowFailure(thread.callIndex == callWithFailNthStar && !recorder.hasInjectedFailure());
         return callOf(thread).possibleMoves(models.machine());
     }
 
@@ -140,7 +140,8 @@ final class CaseRun {
             // The call is about to return. The moment of that makes no difference, unless the call gets a signal.
             return move.remarks().stream().noneMatch(CaseRun::reportsSignal);
         }
-        // Before these, the call still holds mmap_lock, from unmapping the range or from changing the previous VMA.
+        // Linux holds mmap_lock while mmap unmaps the old range and maps the new one, and while mprotect goes from one
+        // VMA to the next. The model has separate operations for these parts, so we keep them together here.
         return op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect;
     }
 

@@ -30,8 +30,8 @@ final class CaseRunRecorder {
     /** The implementation and the specification, which take each operation together. */
     private final LiveRun models;
 
-    /** Notes which settings of the test have had an effect. Shared by all runs of the same program. */
-    private final SetupEffects effects;
+    /** Lets us warn of a setting that had no effect, such as an unused swap device. Shared by all runs of a program. */
+    private final SetupEffects setupEffects;
 
     private final CaseKernelChoices kernelChoices;
     private final GuestSettings settings;
@@ -53,7 +53,7 @@ final class CaseRunRecorder {
     CaseRunRecorder(
             Litmus.Case testCase,
             LiveRun models,
-            SetupEffects effects,
+            SetupEffects setupEffects,
             DataValues data,
             CaseKernelChoices kernelChoices,
             GuestSettings settings,
@@ -61,7 +61,7 @@ final class CaseRunRecorder {
         this.testCase = testCase;
         this.calls = testCase.program().calls();
         this.models = models;
-        this.effects = effects;
+        this.setupEffects = setupEffects;
         this.kernelChoices = kernelChoices;
         this.settings = settings;
         this.limits = limits;
@@ -92,7 +92,7 @@ final class CaseRunRecorder {
         }
         if (remark.kind() == Remark.Kind.INJECTED && !hasInjectedFailure) {
             hasInjectedFailure = true;
-            effects.addInjectedRun();
+            setupEffects.addInjectedRun();
         }
         PlanLimit limit = remark.limit();
         if (limit != null) {
@@ -128,17 +128,21 @@ final class CaseRunRecorder {
         }
         CallCounters counters = countersOf(callIndex);
         counters.end(m);
-        kernelChoices.afterCall(limitDetector.vmasMatchLinux(m));
+        boolean vmasMatchLinux = limitDetector.vmasMatchLinux(m);
+        kernelChoices.afterCall(vmasMatchLinux);
         settings.update(call);
-        effects.add(counters, m);
+        setupEffects.add(counters, m);
     }
 
     /** The facts that the calls have shown so far, and the counters that the test asks for, such as {@code faults}. */
     RunOutcome outcome() {
         RunOutcome shown =
                 new RunOutcome(factsByCall.stream().map(CallFacts::shown).toList());
-        return testCase.facts()
-                .outcomeOf(shown, (unused, counter) -> countersOf(counter.call()).valueOf(counter.name()));
+        return testCase.facts().outcomeOf(shown, (measure, counter) -> counterValue(counter.call(), counter.name()));
+    }
+
+    private String counterValue(int callIndex, String counterName) {
+        return countersOf(callIndex).valueOf(counterName);
     }
 
     private CallCounters countersOf(int callIndex) {

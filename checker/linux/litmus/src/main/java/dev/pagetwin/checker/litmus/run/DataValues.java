@@ -15,8 +15,9 @@ import java.util.Set;
 /**
  * Translates the model's page data back into the byte that a test program has written.
  *
- * <p>A program can fill any granule (16 bytes of a page) with any byte. The model keeps just one of 16 values for a
- * whole page ({@link CallPlans#dataValue}). For example, the bytes 1 and 16 both become the value 1.
+ * <p>A program can fill any granule (16 bytes of a page) with any byte. The model keeps just one value from 0 to 15 for
+ * a whole page ({@link CallPlans#dataValue}). The bytes 0 to 15 stay as they are. Larger bytes start again at 1: 16
+ * becomes 1, 17 becomes 2, and so on.
  *
  * <p>To translate a value back, this class looks at all writes of the program. It collects the bytes that become this
  * value, and that can have reached the address. If there is exactly one such byte, that byte is the answer. Otherwise
@@ -47,7 +48,7 @@ final class DataValues {
 
     private DataValues(Program program) {
         variesByGranule = program.calls().stream().anyMatch(DataValues::writesDifferentBytesToGranules);
-        usesFile = program.uses(Arg.MAP);
+        usesFile = program.uses(Arg.MAP); // some mmap has a map= other than the default, "anon"
     }
 
     /** Collects the writes of a program. Throws, and so skips the test, if one value for each page is too coarse. */
@@ -138,7 +139,9 @@ final class DataValues {
      */
     private void requireOneValuePerPageSuffices(Program program) throws UnsupportedByModel {
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
-        if (granulesMayDiffer() && (usesKsm || allBytes.contains(0))) {
+        // A write of 0 to one granule would make the model take the whole page for zero-filled.
+        boolean writesZero = allBytes.contains(0);
+        if (granulesMayDiffer() && (usesKsm || writesZero)) {
             throw new UnsupportedByModel("different data in the granules of a page");
         }
         // Two different bytes with the same model value would make KSM merge pages that differ.

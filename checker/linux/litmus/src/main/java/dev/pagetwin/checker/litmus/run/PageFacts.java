@@ -95,7 +95,8 @@ final class PageFacts {
         SlotId slot = location.slot();
         boolean hasSavedTags = slot != null && m.tagStore().saved().has(slot);
         facts.put(RunOutcome.SAVED_TAGS, yesOrNo(hasSavedTags));
-        facts.put(RunOutcome.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
+        int swapEntriesForSlot = slot == null ? 0 : m.users(slot);
+        facts.put(RunOutcome.SWAP_COUNT, Integer.toString(swapEntriesForSlot));
         return facts;
     }
 
@@ -103,7 +104,7 @@ final class PageFacts {
         if (pte instanceof Pte.Swap entry) {
             return locateBySlot(entry.slot());
         }
-        Offset shmemOffset = m.offset(mm, va);
+        Offset shmemOffset = shmemOffsetAt(va);
         if (pte == null && shmemOffset != null) {
             // Shmem without a PTE: ask the page cache.
             SlotId slot = m.file().swapped(shmemOffset);
@@ -123,12 +124,18 @@ final class PageFacts {
     }
 
     private boolean isShmem(Va va) {
-        return m.offset(mm, va) != null;
+        return shmemOffsetAt(va) != null;
+    }
+
+    /** The offset in the shmem file that the address maps, or null if it does not map the file. */
+    private @Nullable Offset shmemOffsetAt(Va va) {
+        return m.offset(mm, va);
     }
 
     /** Whether the page has a swap slot and no present PTE. */
     boolean isInSwap(Va va) {
-        return m.mm(mm).mapped(va) == null && Willneed.slotAt(m, mm, va) != null;
+        boolean hasPresentPte = m.mm(mm).mapped(va) != null;
+        return !hasPresentPte && Willneed.slotAt(m, mm, va) != null;
     }
 
     /** Adds the facts that come from the PTE and from pagemap. {@code pte} is null if the PTE is empty. */
@@ -137,6 +144,7 @@ final class PageFacts {
         long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
         PTE_BITS.forEach((name, bit) -> facts.put(name, yesOrNo(hasBit(encoded, bit))));
         boolean isValid = hasBit(encoded, VALID_BIT);
+        // This is not the opposite of "present" below. It is about the hardware: a PTE that is not empty, but invalid.
         facts.put("non-present", yesOrNo(pte != null && !isValid));
         facts.put("block", yesOrNo(present && m.mm(mm).pmdMapped(va))); // arm64 calls a PMD mapping a block
         facts.put("present", yesOrNo(present));
@@ -147,7 +155,8 @@ final class PageFacts {
         // Without a present PTE, "young" is false. With one, it is left out as unknown.
         if (!present) {
             facts.put("young", RunOutcome.NO);
-        } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
+        }
+        if (present && dirtyBits.lacksSoftwareBit(m, mm, va)) {
             // In Linux, only the hardware has dirtied this PTE. The hardware does not set the software dirty bit.
             facts.put("sw-dirty", RunOutcome.NO);
         }

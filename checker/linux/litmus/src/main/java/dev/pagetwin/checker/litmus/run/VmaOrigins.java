@@ -18,26 +18,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Finds the places where Linux may have two adjacent anonymous VMAs, while the model sees one because their attributes
  * are equal. Such a place is a <em>hidden boundary</em>.
  *
- * <p>Linux merges two VMAs only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive ({@code
- * can_vma_merge_after}). The model has neither field. So this class tracks both for each page, through mmap, mremap and
- * fork, and calls them the page's {@link Origin}. It may report a boundary where Linux has none, because Linux also
- * merges a VMA that has had no fault yet.
+ * <p>For example, a process writes to page 0 and to page 5, and then moves page 5 to address 1 with mremap. Pages 0 and
+ * 1 now have equal attributes, so the model sees one VMA. Linux keeps two: it merges VMAs only if they share an {@code
+ * anon_vma} and their {@code vm_pgoff} is consecutive ({@code can_vma_merge_after}).
  *
- * <p>In the model, a {@link Vma} holds only attributes, such as the protection, and each page has one. An {@code int}
- * address is a virtual page number.
+ * <p>The model has neither field; its {@link Vma} is just the attributes of one page. So this class tracks both fields
+ * for each page, and calls them the page's {@link Origin}. It may report a boundary where Linux has none, because Linux
+ * also merges a VMA that has had no fault yet.
  */
 final class VmaOrigins {
+    /** A page of a process. {@code va} is a virtual page number, like every {@code int} address in this class. */
     private record Address(MmId mm, int va) {}
 
     /**
-     * Two neighbouring pages with equal attributes are in one VMA if their origins are equal.
+     * What Linux compares, besides the attributes, before it merges two neighbouring pages into one VMA.
      *
      * @param anonVma a number that identifies the {@code anon_vma}
-     * @param shift how many pages mremap has moved the page. This stands for {@code vm_pgoff}, which mremap keeps: the
-     *     offsets of two neighbours are consecutive if their shifts are equal
+     * @param distanceMoved how many pages mremap has moved the page: -4 after a move from 5 to 1. A page keeps its
+     *     {@code vm_pgoff} when it moves, so two neighbours have consecutive ones if they have moved equally far
      * @param isInherited whether fork has made the {@code anon_vma}. A new VMA cannot share such an {@code anon_vma}
      */
-    private record Origin(int anonVma, int shift, boolean isInherited) {}
+    private record Origin(int anonVma, int distanceMoved, boolean isInherited) {}
 
     /**
      * The origin of each page. The entry of an unmapped page is stale, and is replaced when the page is mapped again.
@@ -50,11 +51,11 @@ final class VmaOrigins {
     /** Updates the origins after an operation that has succeeded. */
     void afterStep(Op op, Machine before) throws UnsupportedByModel {
         if (op instanceof Mmap mmap) {
-            map(mmap, before);
+            afterMmap(mmap, before);
         } else if (op instanceof Mremap mremap) {
-            move(mremap, before);
+            afterMremap(mremap, before);
         } else if (op instanceof Fork fork) {
-            inherit(fork, before);
+            afterFork(fork, before);
         }
     }
 
@@ -62,17 +63,18 @@ final class VmaOrigins {
     boolean hasBoundaryInFolio(Machine m) {
         for (MmId mm : m.mms().keys()) {
             for (Va va : m.mm(mm).ptes().keys()) {
-                Pfn page = m.mm(mm).page(va);
-                Pfn previous = va.index() == 0 ? null : m.mm(mm).page(va.plus(-1));
-                if (page != null
-                        && previous != null
-                        && m.head(page).equals(m.head(previous))
-                        && isHiddenBoundary(m, mm, va.index())) {
+                if (continuesFolioOfPreviousPage(m, mm, va) && isHiddenBoundary(m, mm, va.index())) {
                     return true;
                 }
             }
         }
         return false;
+    }
+
+    private static boolean continuesFolioOfPreviousPage(Machine m, MmId mm, Va va) {
+        Pfn page = m.mm(mm).page(va);
+        Pfn previous = va.index() == 0 ? null : m.mm(mm).page(va.plus(-1));
+        return page != null && previous != null && m.head(page).equals(m.head(previous));
     }
 
     /** Whether any process has a hidden boundary. */
@@ -94,14 +96,14 @@ final class VmaOrigins {
     }
 
     /** A new VMA takes the origin of its left or right neighbour if it can, and otherwise gets a new origin. */
-    private void map(Mmap mmap, Machine before) {
+    private void afterMmap(Mmap mmap, Machine before) {
         int first = mmap.va().index();
         Origin origin = originSharedWith(mmap, before, first - 1);
         if (origin == null) {
             origin = originSharedWith(mmap, before, first + mmap.len());
         }
         if (origin == null) {
-            origin = new Origin(++lastAnonVma, /* shift= */ 0, /* isInherited= */ false);
+            origin = new Origin(++lastAnonVma, /* distanceMoved= */ 0, /* isInherited= */ false);
         }
         for (int va = first; va < first + mmap.len(); va++) {
             origins.put(new Address(mmap.mm(), va), origin);
@@ -116,14 +118,18 @@ final class VmaOrigins {
     private @Nullable Origin originSharedWith(Mmap mmap, Machine m, int neighbour) {
         Vma vma = anonymousVmaAt(m, mmap.mm(), neighbour);
         Origin origin = origin(mmap.mm(), neighbour);
-        // Build the new VMA with the neighbour's protection, so that equals() compares only the other attributes.
-        boolean isCompatible = vma != null && vma.equals(new Vma(vma.prot(), mmap.mte()));
-        boolean isShareable = origin != null && origin.shift == 0 && !origin.isInherited;
+        boolean isCompatible = vma != null && differsAtMostInProtection(vma, mmap);
+        boolean isShareable = origin != null && origin.distanceMoved == 0 && !origin.isInherited;
         return isCompatible && isShareable ? origin : null;
     }
 
-    /** Gives the new range of an mremap the origin of the old range, shifted by the distance between them. */
-    private void move(Mremap mremap, Machine before) throws UnsupportedByModel {
+    private static boolean differsAtMostInProtection(Vma neighbour, Mmap mmap) {
+        Vma newVmaWithSameProtection = new Vma(neighbour.prot(), mmap.mte());
+        return neighbour.equals(newVmaWithSameProtection);
+    }
+
+    /** Gives the new range the origin of the old range, and adds the distance between them. */
+    private void afterMremap(Mremap mremap, Machine before) throws UnsupportedByModel {
         int from = mremap.va().index();
         int oldLength = mremap.len();
         int newLength = mremap.size();
@@ -138,14 +144,14 @@ final class VmaOrigins {
         }
         Va to = mremap.to();
         int distance = to == null ? 0 : to.index() - from; // no destination: resized in place
-        Origin moved = new Origin(origin.anonVma, origin.shift + distance, origin.isInherited);
+        Origin moved = new Origin(origin.anonVma, origin.distanceMoved + distance, origin.isInherited);
         for (int i = 0; i < newLength; i++) {
             origins.put(new Address(mremap.mm(), from + distance + i), moved);
         }
     }
 
     /** Each VMA of the parent gets an {@code anon_vma} of its own in the child. */
-    private void inherit(Fork fork, Machine before) {
+    private void afterFork(Fork fork, Machine before) {
         for (Va page : before.mm(fork.mm()).vmas().keys()) {
             int va = page.index();
             Vma vma = anonymousVmaAt(before, fork.mm(), va);
@@ -157,8 +163,8 @@ final class VmaOrigins {
             if (startsVma) {
                 lastAnonVma++;
             }
-            origins.put(
-                    new Address(fork.child(), va), new Origin(lastAnonVma, /* shift= */ 0, /* isInherited= */ true));
+            Origin inherited = new Origin(lastAnonVma, /* distanceMoved= */ 0, /* isInherited= */ true);
+            origins.put(new Address(fork.child(), va), inherited);
         }
     }
 

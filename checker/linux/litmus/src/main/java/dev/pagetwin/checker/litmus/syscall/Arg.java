@@ -6,20 +6,18 @@ import java.util.Locale;
 
 /**
  * Every argument that a {@link Call} of a test program can have, such as {@code len=4} or {@code prot=ro}.
- * {@link CallType} says which call takes which. Programs write the constants' names in lower case.
+ * {@link CallType} says which call takes which. A program writes {@code FAIL_NTH} as {@code fail-nth}.
  *
- * <p>A value is an integer, and the least value is the default. The first parameter of each constant is the help text
- * that users see. It is followed by one of:
+ * <p>Each constant starts with the short help text that users see. What follows gives its values. They are stored as
+ * integers, and the first one is the default:
  *
- * <ul>
- *   <li>nothing, for a flag with the values {@code no} and {@code yes};
- *   <li>the names of the values 0, 1, 2 and so on, separated by spaces;
- *   <li>the least and the greatest value, for a number.
- * </ul>
+ * <pre>{@code
+ * MTE("help")                    // a flag: mte=no or mte=yes
+ * PROT("help", "rw ro none rx")  // a choice: prot=rw is 0, prot=ro is 1, and so on
+ * LEN("help", 1, 8192)           // a number: len=1 to len=8192
+ * }</pre>
  *
- * <p>The <em>test range</em> is the range of addresses that a program works on. The program also has one file, a memfd
- * by default. A <em>granule</em> is the 16 bytes that share one MTE tag. In a <em>race</em>, a second thread makes
- * calls while the first thread is in a call.
+ * <p>A program works on one range of addresses, the <em>test range</em>, and on one file, which is a memfd by default.
  */
 public enum Arg {
     // The process, and the pages that a call works on.
@@ -36,6 +34,7 @@ public enum Arg {
     DONTUNMAP("MREMAP_DONTUNMAP"),
     PROT("the protection, by default read and write", "rw ro none rx"),
     MTE("PROT_MTE"),
+    /** The values {@code shared} and {@code private} map the program's file. The other two map anonymous memory. */
     MAP("anonymous, the file shared or private, or MAP_DROPPABLE", "anon shared private droppable"),
     POPULATE("faults the pages in at once"),
     NORESERVE("MAP_NORESERVE"),
@@ -44,7 +43,7 @@ public enum Arg {
     WIDE("the mapping goes on for 4 GiB, and so owns whole page tables"),
     BEYOND("the mapping ends past the largest file size"),
 
-    // Reads and writes.
+    // Reads and writes. A granule is the 16 bytes that share one MTE tag.
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
     /** The values from {@link Content#NOISE} on stand for pseudo-random bytes, which do not compress. */
@@ -56,16 +55,18 @@ public enum Arg {
     // userfaultfd.
     MODE("the userfaultfd mode", "missing wp missing+wp minor"),
     /**
-     * Allows a registration without write protection (WP) on a range that is already registered for WP. The
-     * registration then ends the WP mode. Some kernels refuse that.
+     * Lets {@code uffd.register} name a range that is already registered for write protection (WP), with a mode that
+     * lacks WP. That ends the WP mode. A program must ask for this, because some kernels refuse it.
      */
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
     SCAN("uses PAGEMAP_SCAN in place of read()"),
 
-    // The calls guest.*, which a KVM guest makes. The call guest.refusal makes an invalid request, selected by FLAW.
+    // The calls guest.*, for which the test process runs a KVM guest of its own.
     LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
+    /** Gives {@code KVM_ARM_MTE_COPY_TAGS} a buffer that is too short, so that the copy stops at the last page. */
     CUT("the buffer ends before the tags of the last page"),
+    /** Which invalid request {@code guest.refusal} makes to KVM, as in {@code guest.refusal flaw=too-long}. */
     FLAW(
             "what is wrong, by default the flags of KVM_ARM_MTE_COPY_TAGS",
             "flags reserved-0 reserved-1 address length too-long no-slot peek-buffer poke-buffer"
@@ -79,26 +80,38 @@ public enum Arg {
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
     /**
-     * What happens after a thread has chosen its MTE settings, and before the test looks at their effect. With {@code
-     * switch}, a thread with other settings runs in between. With {@code preempt}, that thread runs after an interrupt.
-     * With {@code move}, the tested thread migrates to the CPU that has the {@link #PREFERRED} mode. With {@code
-     * ptrace}, a tracer chooses the settings, in place of prctl().
+     * An event that comes after a thread has chosen its MTE settings, and before the test looks at them. For example,
+     * {@code mte.state across=fork} tests what becomes of the settings in a fork. The less obvious values are:
+     *
+     * <ul>
+     *   <li>{@code switch}: a thread with other settings runs;
+     *   <li>{@code preempt}: the same, after an interrupt;
+     *   <li>{@code move}: the thread migrates to the CPU that has the {@link #PREFERRED} mode;
+     *   <li>{@code handler}: a signal arrives, and the test looks from inside its handler;
+     *   <li>{@code ptrace}: a tracer chooses the settings, in place of prctl().
+     * </ul>
      */
     ACROSS(
             "what comes between the settings and the observation",
             "nothing switch preempt move clone fork exec handler sigreturn ptrace"),
+    /** Which value {@code mte.state} reads and returns, as in {@code mte.state show=tco}. */
     SHOW(
             "what is returned, by default PR_GET_TAGGED_ADDR_CTRL",
             "control regset tco generated-tags initial-tags hwcap async-faults preferred boot-preferred"),
+    /**
+     * How {@code mte.access} touches memory. The thread loads or stores by itself, or it lets the kernel do so:
+     * {@code kernel-load} passes the pointer to write(), and {@code kernel-store} to read().
+     */
     BY("the access, by default a load; the kernel's are write() and read()", "load store kernel-load kernel-store"),
+    /** Lets the kernel copy three granules, of which only the middle one can have the wrong tag. */
     AMID("the kernel's access is in the middle of a buffer whose other tags match"),
     SIGSEGV("how the thread takes SIGSEGV; tag-bits is SA_EXPOSE_TAGBITS", "handled tag-bits blocked ignored"),
-    /** For the call {@code mte.pointer}: the system call that is given a pointer with a tag. */
+    /** Which system call gets a pointer with a tag, as in {@code mte.pointer in=munmap}. */
     IN(
             "where the pointer goes, by default to mprotect()",
             "mprotect madvise mlock msync mincore munmap mremap mremap-to mmap brk uffd-range uffd-dst"
                     + " mmap-hint shmat shmdt"),
-    /** For the call {@code mte.refusal}: the invalid request that the kernel must refuse. */
+    /** Which invalid request the kernel must refuse, as in {@code mte.refusal of=unknown-bit}. */
     OF(
             "what is wrong, by default the unused arguments of prctl()",
             "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
@@ -109,6 +122,7 @@ public enum Arg {
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     MOVE("the pages that may move: MPOL_MF_MOVE_ALL or MPOL_MF_MOVE", "all exclusive"),
+    /** Through which kernel interface {@code inspect} looks at the pages, as in {@code inspect walk=smaps}. */
     WALK(
             "the interface, by default pagemap",
             "pagemap mincore smaps numa_maps clear_refs pagemap_scan move_pages get_mempolicy"
@@ -123,15 +137,21 @@ public enum Arg {
             "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, each page,"
                     + " or the THP counters of every size",
             "pages process system file each thp"),
-    /** Lets the call {@code observe} report on a given page frame if the address maps no frame. */
+    /**
+     * A physical page number. Where an address has no present PTE, {@code observe} reports the flags of this page. So a
+     * test can follow a page after it was unmapped.
+     */
     PFN("if not 0, the frame that is reported for a page without one", 0, 999_999_999),
+    /** How long {@code sleep} sleeps, or how much extra time {@code reclaim} and {@code kswapd} get. */
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
+    /** How many idle processes {@code fork.idle} creates, and then ends. */
     COUNT("the number of children", 1, 200),
+    /** Makes {@code hibernate} fail, since its image of the memory does not fit on the device. */
     NO_ROOM("the swap device is too small for the image"),
 
     // The first line of a program, "setup", which holds its settings. A few calls change these later.
     PAGES("the size of the test range and of the program's file", 1, 8192),
-    /** Places the test range across the end of a page table, with this many pages before that boundary. */
+    /** With {@code below=3}, pages 0 to 2 of the test range are in one page table, and page 3 starts the next. */
     BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
     /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
@@ -139,7 +159,7 @@ public enum Arg {
     TAGGED("system calls get tagged pointers"),
     /** With {@code large-blocks}, a file system block has 64 KB, which gives the page cache a minimum folio order. */
     FILE("the file is a memfd, or on ext4; text is mapped executable", "memfd disk text large-blocks"),
-    /** If not 0, the memfd's pages under test straddle the file offset 2^origin bytes. */
+    /** Tests large file offsets: with {@code origin=32}, the memfd's pages lie on both sides of the offset 4 GiB. */
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
     /**
@@ -156,20 +176,23 @@ public enum Arg {
     LIMIT("if not 0, memory.max in pages", 0, 4096),
     SLOW_IO("asynchronous I/O advances only while the program waits"),
     /**
-     * pagetwin's model of Linux has neither I/O that outlasts a call nor LRU batches. This setting makes a kernel
-     * finish both before each call, so that it can be compared with the model. With {@code checked}, pagetwin also
-     * checks that the pages which the call {@code observe} reports were reclaimed and mlocked correctly.
+     * With {@code yes}, the kernel must finish its I/O and drain its LRU batches before each call. It can then be
+     * compared with pagetwin's model, where no work outlasts a call. With {@code checked}, each {@code observe} also
+     * checks that its pages were reclaimed and mlocked correctly.
      */
     SETTLED(
             "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"
                     + " reclaim and mlock",
             "no yes checked"),
     IO_ERRORS("fail-nth also counts swap reads and writes"),
-    /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
+    /**
+     * The number of CPUs. With 1, the two threads of a {@link #RACE} take turns. With 2, each has its own CPU and TLB,
+     * so the second can run while the first holds a spinlock.
+     */
     CPUS("the second thread of a race has its own CPU", 1, 2),
     /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
     KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
-    /** The guest's memory size, which is decided at boot. */
+    /** The memory size, decided at boot. Here "guest" is the machine that runs the kernel under test. */
     RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
     /**
      * The program may make calls and races whose result pagetwin cannot predict. What the program reads is only
@@ -177,6 +200,10 @@ public enum Arg {
      * not crash, stall or leak.
      */
     UNCHECKED("reads are judged only against the base; crashes and leaks count"),
+    /**
+     * By default, an access that userfaultfd catches gets SIGBUS. With the other values, a thread resolves the fault.
+     * It supplies or unprotects the page ({@code fill}), unregisters the page, or registers it in another mode.
+     */
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
@@ -194,14 +221,20 @@ public enum Arg {
      */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
     TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
+
+    // Races. The first thread makes the call with race=N. After delay=, a second thread starts on the next N calls.
     RACE("this many following calls run in a second thread", 0, 4),
     KILL("the process gets SIGKILL during the call"),
     DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
     /**
-     * Set on a call of a race's second thread: when to switch back to the first thread. It has no effect on other
-     * calls, or with two CPUs.
+     * For a call of the second thread, on one CPU. With {@code resume=500}, the call is interrupted after 500 ns, and
+     * the first thread goes on.
      */
     RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000),
+    /**
+     * For a call of the second thread, on two CPUs. With {@code resume-flush=2}, the first thread goes on in the middle
+     * of this call's second TLB flush.
+     */
     RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
 
     /** The arguments that every call but the setup takes. */

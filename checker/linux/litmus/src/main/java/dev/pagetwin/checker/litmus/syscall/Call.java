@@ -14,10 +14,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One system call or memory access of a test program, with its arguments, such as {@code munmap mm=A va=2 len=4}.
  * Immutable.
  *
- * <p>Each {@link Arg} has an integer value, and its least value is its default. Some values also have names, such as
- * {@code ro} for {@code prot}. {@code mm} is the calling process. {@code va} is the number of the first page, counted
- * from the start of the memory that the program works on. {@code len} is the number of pages. A <em>granule</em> is the
- * part of a page that has one MTE tag.
+ * <p>Each {@link Arg} has an integer value, and its least value is its default. A call {@link #has} an argument if the
+ * value is not the default. Some values also have names, such as {@code ro} for {@code prot}.
+ *
+ * <p>{@code mm} is the calling process. {@code va} is the number of the first page, counted from the start of the
+ * memory that the program works on. {@code len} is the number of pages. A <em>granule</em> is the part of a page that
+ * has one MTE tag.
  */
 public final class Call {
     private static final int[] DEFAULTS =
@@ -141,8 +143,8 @@ public final class Call {
     }
 
     /**
-     * The first page that the call names, by address or by file offset. A read or write has only one of the two
-     * arguments. The other is 0, so the sum is the one that it has.
+     * The first page of a read or write: {@code va=} for an access to memory, and {@code off=} for one to the file.
+     * Such a call takes only one of the two, and the other is 0.
      */
     public int firstPage() {
         return va() + get(Arg.OFF);
@@ -180,7 +182,9 @@ public final class Call {
         if (type == CallType.RECLAIM) {
             return 1;
         }
-        return Math.max(Math.max(va(), get(Arg.OFF)) + len(), destination().end());
+        int rangeEnd = Math.max(va(), get(Arg.OFF)) + len();
+        // For a call that moves nothing, the destination starts at page 0, and so does not raise the result.
+        return Math.max(rangeEnd, destination().end());
     }
 
     /** The range to which a call such as mremap moves its pages, with the size after growing or shrinking. */

@@ -16,9 +16,8 @@ import java.util.stream.Stream;
  *   <li>The call's name is {@code load}, and its {@link Arg}s are {@code va} and {@code granule}. So a program may
  *       write {@code load va=2 granule=1}.
  *   <li>The {@link Rule} {@code Reads.LOAD} specifies what the call must do.
- *   <li>The call reports the data that it has read. Other {@link CallFlag}s say how a call behaves in races:
- *       {@code TEARS} copies a granule in pieces, {@code HOLDS_PAGE} keeps a reference to a page and uses it later, and
- *       {@code FILLS} fills empty pages and may stop at any page.
+ *   <li>The call reports the data that it has read at an address. Most other {@link CallFlag}s matter only when two
+ *       calls race.
  * </ul>
  */
 public enum CallType {
@@ -35,6 +34,7 @@ public enum CallType {
     CHECKED_LOAD("checked-load va granule tag", Reads.CHECKED_LOAD),
     VM_READ("vm.read va granule", Reads.LOAD, CallFlag.TEARS, CallFlag.READS_DATA),
     MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS, CallFlag.READS_DATA),
+    /** An {@code O_DIRECT} write() to disk, which <em>reads</em> the process's page. */
     DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE, CallFlag.READS_DATA),
     PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.READS_TAGS),
     COREDUMP("coredump va len", Images.COREDUMP, CallFlag.READS_DATA, CallFlag.READS_TAGS),
@@ -44,6 +44,7 @@ public enum CallType {
     STG("stg va len granule granules tag vary", Writes.STG),
     VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
     MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
+    /** An {@code O_DIRECT} read() from disk, which <em>writes</em> the process's page. */
     DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.HOLDS_PAGE),
     PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE),
 
@@ -123,6 +124,7 @@ public enum CallType {
     REMAP_FILE_PAGES("remap-file-pages va len off", Rule.UNDEFINED),
 
     // These calls are invisible to a process: they may return anything, and must change no data, tag or VMA.
+    // The rules of split and hibernate are Rule.INVISIBLE too, with limits on when a program may make the call.
     PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
     PROCESS_MADVISE("process-madvise va len", Rule.INVISIBLE),
     COLD("madvise.cold va len", Rule.INVISIBLE),
@@ -152,6 +154,7 @@ public enum CallType {
     SWAPOFF("swapoff swap", Rule.INVISIBLE),
     HIBERNATE("hibernate no-room", Images.HIBERNATE),
     THP("thp order smaller", Rule.INVISIBLE),
+    /** Turns zswap on or off. The call and its argument have the same name: {@code zswap zswap=yes}. */
     ZSWAP("zswap zswap", Rule.INVISIBLE),
     TUNE("tune knob", Rule.INVISIBLE),
     FORK_IDLE("fork.idle count", Rule.INVISIBLE),
@@ -214,7 +217,7 @@ public enum CallType {
         return rule.isInvisible();
     }
 
-    /** Whether the specification allows this call to return an error in every state. */
+    /** Whether the call may return an error even though its precondition holds. */
     public boolean mayReturnError() {
         return isInvisibleToProcess() || rule.acceptsAnyResult() || has(CallFlag.FILLS);
     }
@@ -224,20 +227,23 @@ public enum CallType {
      * that an access has read show at which moment it took effect.
      */
     public boolean isMemoryAccess() {
-        boolean touchesMemory = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
-        // Calls such as punch take a granule too. But they have a fixed effect, whereas the effect of an access depends
-        // on whether it faults and on what it reads.
-        return touchesMemory && rule.hasNoFixedEffect();
+        boolean touchesContents = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
+        // The calls punch and truncate take a granule too, but are no accesses. Their rules have a fixed effect, while
+        // what an access does depends on whether it faults and on what it reads.
+        return touchesContents && rule.hasNoFixedEffect();
     }
 
-    /** Whether the call is an access that reports a granule's data or its tag, as {@code field} says. */
+    /** Whether the call reports data or tags, as {@code field} says. It may read them at an address or in the file. */
     public boolean reads(Content.Field field) {
-        // An access with a file offset, and with no data to write, is a read of the file.
-        boolean readsFile = isMemoryAccess() && takes(Arg.OFF) && !takes(Arg.DATA);
-        return readsMapped(field) || (readsFile && field == Content.Field.DATA);
+        return readsMapped(field) || (readsFile() && field == Content.Field.DATA);
     }
 
-    /** Like {@link #reads}, but only for a granule that the call reaches by its address, and not through the file. */
+    /** Whether the call is an access that has a file offset, and no data to write. */
+    private boolean readsFile() {
+        return isMemoryAccess() && takes(Arg.OFF) && !takes(Arg.DATA);
+    }
+
+    /** Whether the call reports the data or tags that it reads at an address, as {@code load} and {@code ldg} do. */
     public boolean readsMapped(Content.Field field) {
         return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_DATA);
     }

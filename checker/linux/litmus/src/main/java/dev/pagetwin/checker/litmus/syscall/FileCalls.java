@@ -14,11 +14,17 @@ import java.util.function.UnaryOperator;
  * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and
  * truncation. Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
  *
- * <p>A rule starts with its precondition, which is {@code Rule.ALWAYS} if there is none. Its second part gets the state
- * before the call ({@link Memory}), and returns the state after it. Where Linux has a choice, that state keeps all
- * contents that a page may have. A <em>granule</em> is the 16 bytes that share a tag.
+ * <p>Each rule gets a precondition, and a method that turns the state before the call ({@link Memory}) into the state
+ * after it. For the calls that drop pages, that method needs nothing else, and the call must return 0. For a read or
+ * write, it also checks what the call has seen on a real kernel (the {@link Observation}).
+ *
+ * <p>Where Linux has a choice, the state keeps all contents that a page may have. A <em>granule</em> is the 16 bytes
+ * that share a tag.
  */
 final class FileCalls {
+    /** A read or write of the file accesses a single page, so this is that page's index within the call. */
+    private static final int ONLY_PAGE = 0;
+
     /**
      * {@code FALLOC_FL_PUNCH_HOLE} ({@code shmem_undo_range}, {@code ext4_punch_hole}). The hole may start at a granule
      * within its first page.
@@ -26,8 +32,8 @@ final class FileCalls {
     static final Rule PUNCH = Rule.succeedingWithEffect(Rule.ALWAYS, FileCalls::punch);
 
     /**
-     * Truncates the file and grows it again. That also drops the copies in private mappings ({@code
-     * shmem_setattr}).
+     * Truncates the file, and then restores its size, since the file of a program has a fixed size. Unlike punching a
+     * hole, that also drops the copies in private mappings ({@code shmem_setattr}).
      */
     static final Rule TRUNCATE = Rule.succeedingWithEffect(FileCalls::canTruncate, FileCalls::truncate);
 
@@ -67,12 +73,12 @@ final class FileCalls {
     }
 
     private static Memory punch(Memory memory, Call call) {
-        return discardFrom(memory, call, call.len(), page -> afterPunch(memory, page));
+        return dropPagesOrZeroPart(memory, call, call.len(), page -> afterPunch(memory, page));
     }
 
     private static Memory truncate(Memory memory, Call call) {
         int pagesToEnd = memory.pages() - call.get(Arg.OFF);
-        return discardFrom(memory, call, pagesToEnd, page -> afterTruncate(memory, page));
+        return dropPagesOrZeroPart(memory, call, pagesToEnd, page -> afterTruncate(memory, page));
     }
 
     /** Drops the file's pages behind the range. Pages with consecutive offsets are dropped together. */
@@ -82,7 +88,7 @@ final class FileCalls {
         while (va < call.range().end()) {
             int offset = before.vma(call.mm(), va).offset();
             int len = countConsecutiveOffsets(before, call, va);
-            memory = dropPages(memory, offset, len, page -> afterPunch(before, page));
+            memory = dropWholePages(memory, offset, len, page -> afterPunch(before, page));
             va += len;
         }
         return memory;
@@ -105,13 +111,13 @@ final class FileCalls {
      *
      * @param changeMapping what happens to each page of a process that maps a dropped page
      */
-    private static Memory discardFrom(Memory memory, Call call, int len, UnaryOperator<Page> changeMapping) {
+    private static Memory dropPagesOrZeroPart(Memory memory, Call call, int len, UnaryOperator<Page> changeMapping) {
         int offset = call.get(Arg.OFF);
         int granule = call.get(Arg.GRANULE);
         if (granule == 0) {
-            return dropPages(memory, offset, len, changeMapping);
+            return dropWholePages(memory, offset, len, changeMapping);
         }
-        Memory withoutLaterPages = dropPages(memory, offset + 1, len - 1, changeMapping);
+        Memory withoutLaterPages = dropWholePages(memory, offset + 1, len - 1, changeMapping);
         return withoutLaterPages.afterFileWrite(offset, /* len= */ 1, content -> withDataZeroedFrom(content, granule));
     }
 
@@ -119,7 +125,7 @@ final class FileCalls {
         return content.with(Field.DATA, firstGranule, Content.GRANULES - firstGranule, granule -> 0);
     }
 
-    private static Memory dropPages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
+    private static Memory dropWholePages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
         return memory.afterFileWrite(offset, len, content -> Content.ZERO)
                 .withFileMappingsChanged(offset, len, changeMapping);
     }
@@ -129,11 +135,12 @@ final class FileCalls {
      * private copy with data, it survives. Any other page may be unchanged or zapped, so both stay possible.
      */
     private static Page afterPunch(Memory memory, Page page) {
-        boolean isCertainlyCopy = !Sets.any(page.values(), PageValue::hasNoPrivateData);
+        boolean mayLackPrivateData = Sets.any(page.values(), PageValue::hasNoPrivateData);
         // hugetlbfs may drop even a private copy, if it gets the VMA's lock (hugetlb_vmdelete_list).
-        boolean survives = isCertainlyCopy && !memory.usesHugetlb();
-        Page after = survives ? page : page.withAlternatives(page.zapped().values());
-        // The process can no longer be sure that it maps the page that it has pinned.
+        boolean mayBeZapped = mayLackPrivateData || memory.usesHugetlb();
+        Page after = mayBeZapped ? page.withAlternatives(page.zapped().values()) : page;
+        // PINNED says that the address is certain to map the page that the call "pin" has pinned. After a punch, the
+        // address may map a new page, while the pin stays on the old one.
         return after.with(Flag.PINNED, false);
     }
 
@@ -163,8 +170,9 @@ final class FileCalls {
             return memory;
         }
         int offset = call.get(Arg.OFF);
-        Content seenContent = seen.pages().get(0).content(); // these calls access a single page
-        Set<Content> matching = Reads.requireMatching(memory.fileContents(offset), call, /* i= */ 0, Field.DATA, seenContent);
+        Content seenContent = seen.pages().get(ONLY_PAGE).content();
+        Set<Content> matching =
+                Reads.requireMatching(memory.fileContents(offset), call, ONLY_PAGE, Field.DATA, seenContent);
         return memory.withFileContents(offset, /* len= */ 1, old -> matching);
     }
 
@@ -172,14 +180,14 @@ final class FileCalls {
         if (!succeeded(call, seen)) {
             return memory;
         }
-        return memory.afterFileWrite(call.get(Arg.OFF), /* len= */ 1, Writes.contentChange(call, /* i= */ 0));
+        return memory.afterFileWrite(call.get(Arg.OFF), /* len= */ 1, Writes.contentChange(call, ONLY_PAGE));
     }
 
     /** Whether the access has succeeded. Throws if it has failed although it was not allowed to. */
     private static boolean succeeded(Call call, Observation seen) throws Violation {
-        Fault fault = seen.pages().get(0).fault();
+        Fault fault = seen.pages().get(ONLY_PAGE).fault();
         if (fault != Fault.NONE && !seen.mayFail()) {
-            throw Violation.fault(call, /* page= */ 0, fault, Fault.NONE);
+            throw Violation.fault(call, ONLY_PAGE, fault, Fault.NONE);
         }
         return fault == Fault.NONE;
     }

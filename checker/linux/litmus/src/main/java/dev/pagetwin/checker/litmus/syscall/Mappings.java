@@ -106,25 +106,25 @@ final class Mappings {
                 .with(Flag.MTE, vma.has(Flag.MTE) || call.has(Arg.MTE));
     }
 
-    /** Whether Linux accepts an mremap. The source must lie in one VMA. */
     private static boolean acceptsMremap(Memory memory, Call call) {
-        Vma first = memory.vma(call.mm(), call.va());
-        // Each page must have the attributes of the first page, and in a file the next offset.
-        boolean isOneVma = IntStream.range(0, call.len())
-                .allMatch(i ->
-                        memory.vma(call.mm(), call.va() + i).withoutPteFlags().equals(first.pagesFurtherOn(i)));
-        if (!first.mapped() || !isOneVma) {
+        if (!liesInOneVma(memory, call.range())) {
             return false;
         }
         boolean grows = call.has(Arg.GROW);
+        boolean shrinks = call.has(Arg.SHRINK);
         boolean keepsSource = call.has(Arg.DONTUNMAP);
-        if (grows && keepsSource) {
+        if (grows && shrinks) {
             return false;
         }
-        if ((grows || keepsSource) && (memory.usesHugetlb() || call.has(Arg.SHRINK))) {
+        // MREMAP_DONTUNMAP cannot change the size.
+        if (keepsSource && (grows || shrinks)) {
             return false;
         }
-        if (call.has(Arg.SHRINK) || !isInPlace(call)) {
+        // A hugetlb mapping can only move or shrink.
+        if (memory.usesHugetlb() && (grows || keepsSource)) {
+            return false;
+        }
+        if (shrinks || !isInPlace(call)) {
             return true;
         }
         // In place and without shrinking, the call must grow the VMA into a hole.
@@ -132,8 +132,22 @@ final class Mappings {
         return grows && memory.allVmasMatch(added, vma -> !vma.mapped());
     }
 
+    /** Each page must have the attributes of the first page, and in a file the next offset. */
+    private static boolean liesInOneVma(Memory memory, Range range) {
+        Vma first = memory.vma(range.mm(), range.va());
+        for (int i = 0; i < range.len(); i++) {
+            // A guard marker or a pin belongs to a PTE, and does not split the VMA.
+            Vma vma = memory.vma(range.mm(), range.va() + i).withoutPteFlags();
+            if (!vma.equals(first.pagesFurtherOn(i))) {
+                return false;
+            }
+        }
+        return first.mapped();
+    }
+
     private static boolean canPredictMremap(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
+        // The file is as long as the test range. Anonymous memory has the offset 0, and so fits.
         boolean growsPastEndOfFile = first.offset() + call.destination().len() > memory.pages();
         if (growsPastEndOfFile) {
             return false;
@@ -174,18 +188,21 @@ final class Mappings {
         Vma first = memory.vma(call.mm(), call.va());
         // Page i of the result is the old page i, or a new page where the range has grown.
         IntFunction<Page> resultPage =
-                i -> i < call.len() ? memory.firstPageOf(call.range().page(i)) : Page.fresh(first.pagesFurtherOn(i));
+                i -> i < call.len() ? memory.pageAt(call.mm(), call.va() + i) : Page.fresh(first.pagesFurtherOn(i));
         if (isInPlace(call)) {
             return memory.withPages(call.range(), i -> Page.HOLE).withPages(call.destination(), resultPage);
         }
-        // The source is unmapped. With MREMAP_DONTUNMAP it stays mapped, but is emptied and unlocked. The moved pages
-        // lose their userfaultfd registration.
-        return memory.withEachPageChanged(
-                        call.range(),
-                        page -> call.has(Arg.DONTUNMAP)
-                                ? Page.fresh(page.vma().withoutPteFlags().with(Flag.LOCKED, false))
-                                : Page.HOLE)
-                .withPages(call.destination(), i -> resultPage.apply(i).unregistered());
+        Memory withSourceGone = memory.withEachPageChanged(call.range(), page -> leftBehindByMove(page, call));
+        // The moved pages lose their userfaultfd registration.
+        return withSourceGone.withPages(call.destination(), i -> resultPage.apply(i).unregistered());
+    }
+
+    /** The source of a move is unmapped. With {@code MREMAP_DONTUNMAP} it stays mapped, but is emptied and unlocked. */
+    private static Page leftBehindByMove(Page source, Call mremap) {
+        if (!mremap.has(Arg.DONTUNMAP)) {
+            return Page.HOLE;
+        }
+        return Page.fresh(source.vma().withoutPteFlags().with(Flag.LOCKED, false));
     }
 
     private static boolean isMappedToEndWithoutUffd(Memory memory, Call call) {

@@ -16,8 +16,9 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of the system call specification: the pages of each process of a test program, and the pages of the one
- * file that the program has. Immutable.
+ * What a test program can see of memory: the pages of each of its processes, and the pages of its one file. Immutable.
+ * This is the state of the system call specification, which says what whole calls may return. It is separate from the
+ * module {@code spec}, which models the steps inside the kernel.
  *
  * <p>The state holds a <em>set</em> of possible contents for each page, since Linux often has a choice: after
  * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
@@ -79,7 +80,7 @@ public final class Memory {
         return setup.has(Arg.UNCHECKED);
     }
 
-    /** Whether the program's file is on a disk. By default it is a memfd. */
+    /** Whether the program's file is on a disk. Every value of {@code file=} but the default, memfd, is. */
     boolean hasDiskFile() {
         return setup.has(Arg.FILE);
     }
@@ -107,12 +108,16 @@ public final class Memory {
     }
 
     public Vma vma(int mm, int va) {
-        return processes.get(mm).get(va).vma();
+        return pageAt(mm, va).vma();
+    }
+
+    Page pageAt(int mm, int va) {
+        return processes.get(mm).get(va);
     }
 
     /** The first page of a range. */
     Page firstPageOf(Range range) {
-        return processes.get(range.mm()).get(range.va());
+        return pageAt(range.mm(), range.va());
     }
 
     List<Page> pagesOfProcess(int mm) {
@@ -121,13 +126,14 @@ public final class Memory {
 
     /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
     public Set<Content> possibleContents(int mm, int va) {
-        Page page = processes.get(mm).get(va);
+        Page page = pageAt(mm, va);
+        // Reclaim may discard a page at any time after MADV_FREE, or in a MAP_DROPPABLE mapping.
         return Sets.flatMap(page.valuesAfterPossibleReclaim(), value -> possibleContents(page.vma(), value));
     }
 
     /** The contents behind one value: its own content, or else whatever the file may hold at the VMA's offset. */
     Set<Content> possibleContents(Vma vma, PageValue value) {
-        Content ownContent = value.anon();
+        Content ownContent = value.anon(); // the anonymous page's content; null means "look in the file"
         return ownContent == null ? fileContents(vma.offset()) : Set.of(ownContent);
     }
 
@@ -152,7 +158,7 @@ public final class Memory {
 
     /** This state with a change applied to each page of a range. */
     Memory withEachPageChanged(Range range, UnaryOperator<Page> change) {
-        return withPages(range, i -> change.apply(firstPageOf(range.page(i))));
+        return withPages(range, i -> change.apply(pageAt(range.mm(), range.va() + i)));
     }
 
     private Range wholeProcess(int mm) {
