@@ -210,7 +210,7 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
      */
     @Override
     public void load(long[] saved) {
-        long[] withoutLockOrders = LockOrderWords.designPart(saved);
+        long[] withoutLockOrders = LockOrderWords.withoutOrders(saved);
         HangDetector.resetBudget(kernel.geometry());
         long[] copiedFields = callOwnLoadMethods(withoutLockOrders);
         copier().load(copiedFields);

@@ -74,7 +74,7 @@ final class AdiInC extends Adi {
     @Override
     protected boolean saveTags(int mm, @VpnNo int va, @PfnNo int pfn) {
         // As in try_to_unmap_one, only a negative result means failure.
-        return (int) sandbox().callWithFailingAllocations("save", mm, va, pfn) >= 0;
+        return (int) sandbox().callAllowingAllocationFailures("save", mm, va, pfn) >= 0;
     }
 
     /** @throws Trap if the C code crashes or hangs */

@@ -92,7 +92,7 @@ final class AdiSandbox {
     }
 
     /** Like {@link #call}, but the model may inject allocation failures. */
-    long callWithFailingAllocations(String function, long... arguments) {
+    long callAllowingAllocationFailures(String function, long... arguments) {
         allocationsMayFail = true;
         try {
             return call(function, arguments);
@@ -110,7 +110,7 @@ final class AdiSandbox {
         isInspecting = true;
         blockTags.clearScratchPage();
         Runnable restoreToScratchPage = () -> call("restore", mm, va, AdiBlockTags.SCRATCH_PFN);
-        heap.rollBack(() -> instance.inspect(restoreToScratchPage));
+        heap.runAndUndo(() -> instance.inspect(restoreToScratchPage));
         isInspecting = false;
         blockTags.readScratchPage(out);
     }
@@ -121,7 +121,7 @@ final class AdiSandbox {
 
     void load(long[] saved) {
         locks.loadLockOrders(saved);
-        heap.load(LocksInC.heapPartOf(saved));
+        heap.load(LocksInC.withoutLockOrders(saved));
         snapshot = saved;
     }
 

@@ -87,7 +87,7 @@ final class Heap {
      * Runs calls into C, and then undoes all their writes by copying the raw bytes back. A snapshot would not do here:
      * if plain data such as tags looked like a pointer, the snapshot would adjust it, and so change the data.
      */
-    void rollBack(Runnable calls) {
+    void runAndUndo(Runnable calls) {
         byte[] globals = memory.readBytes(globalsStart, globalsBytes);
         chunks.runAndUndo(calls);
         memory.write(globalsStart, globals, 0, globals.length);

@@ -35,7 +35,7 @@ final class HeapChunks {
     private int liveAllocations;
 
     /** All chunks from this index on are free. */
-    private int chunksTouched;
+    private int highWaterMark;
 
     HeapChunks(Memory memory, int heapBytes) {
         this.memory = memory;
@@ -67,7 +67,7 @@ final class HeapChunks {
         sizeAt[start] = Math.max(1, bytes);
         Arrays.fill(sizeAt, start + 1, start + chunksFor(bytes), INTERIOR);
         liveAllocations++;
-        chunksTouched = Math.max(chunksTouched, start + chunksFor(bytes));
+        highWaterMark = Math.max(highWaterMark, start + chunksFor(bytes));
     }
 
     /** {@code kfree}. Returns the size of the freed chunks in bytes. */
@@ -86,29 +86,29 @@ final class HeapChunks {
 
     /** Forgets all allocations, but leaves the memory as it is. */
     void forgetAll() {
-        Arrays.fill(sizeAt, 0, chunksTouched, FREE);
+        Arrays.fill(sizeAt, 0, highWaterMark, FREE);
         liveAllocations = 0;
-        chunksTouched = 0;
+        highWaterMark = 0;
     }
 
     /** Allocates at the high-water mark, without clearing the memory. Returns the address. */
     int append(int bytes) {
-        int start = chunksTouched;
+        int start = highWaterMark;
         markAllocated(start, bytes);
         return addressOf(start);
     }
 
     /** Runs calls into C, and then restores all allocations and their contents. */
     void runAndUndo(Runnable calls) {
-        byte[] contents = memory.readBytes(Heap.BASE, chunksTouched * CHUNK_BYTES);
-        int[] sizes = Arrays.copyOf(sizeAt, chunksTouched);
+        byte[] contents = memory.readBytes(Heap.BASE, highWaterMark * CHUNK_BYTES);
+        int[] sizes = Arrays.copyOf(sizeAt, highWaterMark);
         int allocations = liveAllocations;
         calls.run();
         memory.write(Heap.BASE, contents, 0, contents.length);
         // Free the chunks that the calls have newly used, and restore the entries of the other chunks.
-        Arrays.fill(sizeAt, sizes.length, chunksTouched, FREE);
+        Arrays.fill(sizeAt, sizes.length, highWaterMark, FREE);
         System.arraycopy(sizes, 0, sizeAt, 0, sizes.length);
-        chunksTouched = sizes.length;
+        highWaterMark = sizes.length;
         liveAllocations = allocations;
     }
 
@@ -142,8 +142,8 @@ final class HeapChunks {
     }
 
     /** All chunks from this index on are free. */
-    int chunksTouched() {
-        return chunksTouched;
+    int highWaterMark() {
+        return highWaterMark;
     }
 
     /** The number of chunks that an allocation takes. Even an allocation of 0 bytes takes one. */

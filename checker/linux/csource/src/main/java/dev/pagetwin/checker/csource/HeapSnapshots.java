@@ -77,7 +77,7 @@ final class HeapSnapshots {
      * @throws Trap if a leak is reported
      */
     long[] save(boolean reportsLeaks) {
-        Arrays.fill(newAddressAt, 0, chunks.chunksTouched(), NOT_REACHED);
+        Arrays.fill(newAddressAt, 0, chunks.highWaterMark(), NOT_REACHED);
         queueLength = 0;
         nextNewAddress = Heap.BASE;
         length = 0;

@@ -30,7 +30,7 @@ final class HookFolio {
     static final int SWAP_TYPE_SHIFT = 26;
 
     /** The size of {@code struct page}, in 64-bit words. */
-    static final int PAGE_WORDS = 8;
+    static final int STRUCT_PAGE_WORDS = 8;
 
     /** The offset of {@code folio->swap} in {@code struct page}, in 64-bit words. */
     static final int SWAP_WORD = 1;
@@ -85,7 +85,7 @@ final class HookFolio {
     }
 
     /** Call after the last hook on a scratch page, so that the calls that follow count as part of the test again. */
-    void forgetScratchPage() {
+    void endUseOfScratchPage() {
         // Any PFN other than the two scratch PFNs would do.
         folioHead = 0;
     }
@@ -96,12 +96,12 @@ final class HookFolio {
         return runningHook == Hook.SAVE;
     }
 
-    /** True from the start of a hook on a scratch page until {@link #forgetScratchPage} or the next hook. */
-    boolean isScratchPage() {
+    /** True from the start of a hook on a scratch page until {@link #endUseOfScratchPage} or the next hook. */
+    boolean isUsingScratchPage() {
         return isScratchPfn(folioHead);
     }
 
-    boolean isFillPage() {
+    boolean isFillingSlot() {
         return folioHead == FILL_PFN;
     }
 
@@ -119,7 +119,7 @@ final class HookFolio {
      * hook on a scratch page is not part of the test, and leaves no note.
      */
     void recordSubstitution(Substitution substitution) {
-        if (runningHook == Hook.NONE || !isScratchPage()) {
+        if (runningHook == Hook.NONE || !isUsingScratchPage()) {
             coverage.recordSubstitution(substitution);
         }
     }
@@ -172,7 +172,7 @@ final class HookFolio {
         /** @throws Unsupported for any other word */
         @Override
         public long read(int index) {
-            int indexOfFolioSwap = folioHead * PAGE_WORDS + SWAP_WORD;
+            int indexOfFolioSwap = folioHead * STRUCT_PAGE_WORDS + SWAP_WORD;
             if (runningHook == Hook.NONE || index != indexOfFolioSwap) {
                 throw new Unsupported("reads struct page, where only folio->swap of the folio passed in is modelled");
             }

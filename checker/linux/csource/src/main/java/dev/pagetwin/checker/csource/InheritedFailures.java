@@ -154,7 +154,7 @@ public final class InheritedFailures {
     }
 
     /** The failures that were inherited, such as {@code breaks NoLeakedTagStorage}, in alphabetical order. */
-    public List<String> names() {
+    public List<String> namesOfBaseFailures() {
         return List.copyOf(seenInBase);
     }
 

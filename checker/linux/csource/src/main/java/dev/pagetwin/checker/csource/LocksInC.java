@@ -131,8 +131,8 @@ final class LocksInC {
     }
 
     /** Returns the heap's snapshot from a result of {@link #appendLockOrders}. */
-    static long[] heapPartOf(long[] snapshot) {
-        return LockOrderWords.designPart(snapshot);
+    static long[] withoutLockOrders(long[] snapshot) {
+        return LockOrderWords.withoutOrders(snapshot);
     }
 
     // ---- helpers

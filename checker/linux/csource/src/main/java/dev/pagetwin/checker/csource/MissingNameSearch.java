@@ -10,7 +10,7 @@ import java.util.Set;
 
 /**
  * Lists all names that the user's C files use, but that neither those files nor pagetwin's stub headers define. The
- * user then learns of all these {@link MissingNames} in one error message.
+ * user then learns of all these {@link BuildProblems} in one error message.
  *
  * <p>This search runs after a file has failed to compile. Undeclared names come from clang's diagnostics. Names that
  * are declared but never defined would normally come from the linker, but there is nothing to link. So this class finds
@@ -22,7 +22,7 @@ final class MissingNameSearch {
     private final UserSources sources;
     private final Set<String> definedNames = new HashSet<>();
     private final Set<String> declaredNames = new HashSet<>();
-    private final MissingNames missing;
+    private final BuildProblems missing;
 
     MissingNameSearch(Clang clang, Shim shim, Path directory, UserSources sources) throws IOException {
         this.clang = clang;
@@ -63,12 +63,12 @@ final class MissingNameSearch {
         // A name that the code uses, and that is declared but defined nowhere, would fail at link time.
         for (String word : new CFile(text).tokensOfFunctionBodies()) {
             if (declaredNames.contains(word) && !definedNames.contains(word)) {
-                missing.add(word, sources.locationOf(word), /* verb= */ "uses");
+                missing.addMissingName(word, sources.locationOf(word), /* verb= */ "uses");
             }
         }
     }
 
-    MissingNames missingNames() {
+    BuildProblems missingNames() {
         return missing;
     }
 }

@@ -99,7 +99,7 @@ final class ModuleBuilder {
             objects.add(object);
         }
         if (stubLimitError != null) {
-            MissingNames missing = userFileCompiler.findMissingNames(options);
+            BuildProblems missing = userFileCompiler.findMissingNames(options);
             throw missing.isEmpty() ? stubLimitError : missing.toException();
         }
         return objects;

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Links the user's compiled kernel C files and pagetwin's supporting C files into a WebAssembly module. A function that
  * no object file defines becomes an import, which pagetwin must implement in Java. If an import has no implementation,
- * the link fails with one message that lists all the {@link MissingNames}.
+ * the link fails with one message that lists all the {@link BuildProblems}.
  */
 final class ModuleLinker {
     /** The import through which the C code reports, for coverage, that a basic block has run. */
@@ -65,7 +65,7 @@ final class ModuleLinker {
     /** Links the objects. Throws an error that lists every name which neither the objects nor Java define. */
     WasmModule link(List<Path> objects, Path module, LineProbes lineProbes) throws SourceException, IOException {
         List<String> options = linkerOptions();
-        MissingNames problems = sources.problemsWithSignatures();
+        BuildProblems problems = sources.problemsWithSignatures();
         try {
             clang.link(objects, options, module);
         } catch (SourceException failure) {
@@ -107,7 +107,7 @@ final class ModuleLinker {
      * tolerates mismatched signatures. If it fails, a second retry also tolerates undefined variables. The resulting
      * module is never run.
      */
-    private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames problems)
+    private void linkToFindMore(List<Path> objects, List<String> options, Path module, BuildProblems problems)
             throws SourceException {
         List<String> lenient = new ArrayList<>(options);
         lenient.add("--no-fatal-warnings");
@@ -121,19 +121,19 @@ final class ModuleLinker {
     }
 
     /** Adds the undefined symbols and mismatched signatures in the linker's output to {@code problems}. */
-    private void addLinkerErrors(SourceException failure, MissingNames problems) {
+    private void addLinkerErrors(SourceException failure, BuildProblems problems) {
         for (String line : failure.lines()) {
             Matcher undefined = UNDEFINED.matcher(line);
             Matcher mismatch = MISMATCH.matcher(line);
             if (undefined.find()) {
                 String name = String.valueOf(undefined.group(1));
-                problems.add(name, sources.locationOf(name), /* verb= */ "uses");
+                problems.addMissingName(name, sources.locationOf(name), /* verb= */ "uses");
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
                 // An uncallable function is in the list of problems from the start.
                 if (!uncallableFunctions().contains(name)) {
                     String fileAndLine = sources.locationOf(name);
-                    problems.addUnfixableProblem(fileAndLine + name
+                    problems.addOtherProblem(fileAndLine + name
                             + " has one signature here, and another in pagetwin's stubs "
                             + "or in a call. If only its prototype is missing, pass that with --include FILE");
                 }
@@ -142,7 +142,7 @@ final class ModuleLinker {
     }
 
     /** Reports each function that the module imports but Java does not implement. */
-    private void addUnknownImports(WasmModule code, MissingNames problems) throws SourceException {
+    private void addUnknownImports(WasmModule code, BuildProblems problems) throws SourceException {
         for (String name : code.importNames()) {
             if (shim.knownImports().contains(name) || name.equals(COVERAGE_IMPORT)) {
                 continue;
@@ -154,10 +154,10 @@ final class ModuleLinker {
             rejectMissingHook(name);
             // Inline assembly was replaced with calls of functions that have this prefix.
             if (name.startsWith(AsmCalls.PREFIX)) {
-                problems.addUnfixableProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "
+                problems.addOtherProblem(sources.cFiles().get(0) + ": has assembly that is not modelled: "
                         + name.substring(AsmCalls.PREFIX.length()));
             } else {
-                problems.add(name, sources.locationOf(name), /* verb= */ "calls");
+                problems.addMissingName(name, sources.locationOf(name), /* verb= */ "calls");
             }
         }
     }

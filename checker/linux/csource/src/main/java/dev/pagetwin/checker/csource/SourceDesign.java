@@ -357,7 +357,7 @@ public final class SourceDesign implements Design {
     /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
     @Override
     public List<String> untestedParts() {
-        if (inheritedFailures == null || inheritedFailures.names().isEmpty()) {
+        if (inheritedFailures == null || inheritedFailures.namesOfBaseFailures().isEmpty()) {
             return coverage.report().untestedChanges();
         }
         // The base has failures, which may hide bugs of the patch. So only code in passing runs counts as tested.

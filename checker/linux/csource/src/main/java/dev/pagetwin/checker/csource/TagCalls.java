@@ -135,7 +135,7 @@ final class TagCalls {
     byte @Nullable [] peekSavedTags(@SlotNo int slot) {
         pageTags.beginPeek();
         sandbox.runAndUndo(() -> restore(slot, HookFolio.PEEK_PFN, /* folioPages= */ 1, /* pageIndex= */ 0));
-        hookFolio.forgetScratchPage();
+        hookFolio.endUseOfScratchPage();
         return pageTags.peekedTags();
     }
 
@@ -159,7 +159,7 @@ final class TagCalls {
                 prepareToSwap(HookFolio.FILL_PFN, Ids.slot(slot), /* folioPages= */ 1, /* pageIndex= */ 0);
             }
         }
-        hookFolio.forgetScratchPage();
+        hookFolio.endUseOfScratchPage();
         sandbox.takeSnapshot();
     }
 }

@@ -73,7 +73,7 @@ final class TagSandbox {
         List<String> defines = new ArrayList<>(List.of(
                 "-DMTE_PAGE_TAG_STORAGE=" + tagBytes,
                 "-DPT_MEM_MAP=" + ForwardingMemory.FORWARDED_BASE + "ul",
-                "-DPT_PAGE_WORDS=" + HookFolio.PAGE_WORDS,
+                "-DPT_PAGE_WORDS=" + HookFolio.STRUCT_PAGE_WORDS,
                 "-DPT_SWAP_WORD=" + HookFolio.SWAP_WORD));
         for (PageFlag flag : PageFlag.values()) {
             defines.add("-DPT_" + flag + "=" + flag.ordinal());
@@ -95,7 +95,7 @@ final class TagSandbox {
 
     /** Runs calls that only inspect the C state. They do not count for coverage, and their writes are undone. */
     void runAndUndo(Runnable calls) {
-        heap.rollBack(() -> instance.inspect(calls));
+        heap.runAndUndo(() -> instance.inspect(calls));
     }
 
     /** Lets a run go on after the C code has leaked memory. */
@@ -123,7 +123,7 @@ final class TagSandbox {
 
     private void restoreHeapAndLocks(long[] saved) {
         locks.loadLockOrders(saved);
-        heap.load(LocksInC.heapPartOf(saved));
+        heap.load(LocksInC.withoutLockOrders(saved));
     }
 
     // ---- calls from C
@@ -272,7 +272,7 @@ final class TagSandbox {
         locks.requireNoneHeld();
         pageTags.requireLockedPagesAreTagged();
         // A scratch page is not in the model. pagetwin passes it only to read or set a slot's saved tags.
-        if (!hookFolio.isScratchPage()) {
+        if (!hookFolio.isUsingScratchPage()) {
             takeSnapshot();
         }
     }
@@ -324,7 +324,7 @@ final class TagSandbox {
         }
 
         private boolean modelInjectsFailure() {
-            if (hookFolio.isFillPage()) {
+            if (hookFolio.isFillingSlot()) {
                 return false; // pagetwin is setting a slot's tags from a scratch page, which must succeed
             }
             boolean fails = !env.allocTagBuffer();

@@ -171,7 +171,7 @@ final class UserFileCompiler {
     }
 
     /** Lists the names that the files use but nothing defines. Call this after {@link #compile} has tried each file. */
-    MissingNames findMissingNames(List<String> options) throws IOException {
+    BuildProblems findMissingNames(List<String> options) throws IOException {
         MissingNameSearch search = new MissingNameSearch(clang, shim, directory, sources);
         for (Path file : sources.cFiles()) {
             String text = compiledTexts.getOrDefault(file, "");

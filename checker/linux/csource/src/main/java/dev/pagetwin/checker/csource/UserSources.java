@@ -151,10 +151,10 @@ final class UserSources {
      * Starts a list of the problems that prevent a build. It has one problem for each entry point whose parameters
      * pagetwin cannot supply. The caller may add the names that nothing defines.
      */
-    MissingNames problemsWithSignatures() {
-        MissingNames missing = new MissingNames();
+    BuildProblems problemsWithSignatures() {
+        BuildProblems missing = new BuildProblems();
         EntryPoints.describeUnknownSignatures(functionSignatures())
-                .forEach((name, problem) -> missing.addUnfixableProblem(locationOf(name) + problem));
+                .forEach((name, problem) -> missing.addOtherProblem(locationOf(name) + problem));
         return missing;
     }
 

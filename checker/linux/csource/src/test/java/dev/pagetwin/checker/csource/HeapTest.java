@@ -89,7 +89,7 @@ class HeapTest {
         memory.writeI32(GLOBAL, tags);
         memory.writeI32(tags, tags + 3);
         long[] before = heap.save();
-        heap.rollBack(() -> {
+        heap.runAndUndo(() -> {
             heap.free(tags);
             memory.writeI32(GLOBAL, heap.alloc(64));
         });

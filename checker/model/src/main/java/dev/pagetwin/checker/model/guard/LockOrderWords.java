@@ -61,7 +61,7 @@ public final class LockOrderWords {
     }
 
     /** The design's own words in a result of {@link #append}. */
-    public static long[] designPart(long[] words) {
+    public static long[] withoutOrders(long[] words) {
         return Arrays.copyOf(words, (int) words[words.length - 1]);
     }
 

@@ -38,7 +38,7 @@ record PatchJudge(SourceDesign design, PatchedSourceReport report, RunContext co
         if (inherited == null || result.hasFailed()) {
             return report.complete(result, /* undecided= */ List.of(), /* inheritedNames= */ Set.of());
         }
-        Set<String> inheritedNames = new TreeSet<>(inherited.names());
+        Set<String> inheritedNames = new TreeSet<>(inherited.namesOfBaseFailures());
         boolean needsSecondRun = inherited.hasLeak() && !context.stop().shouldStop();
         if (!needsSecondRun) {
             return report.complete(result, /* undecided= */ List.of(), inheritedNames);
@@ -75,6 +75,6 @@ record PatchJudge(SourceDesign design, PatchedSourceReport report, RunContext co
 
     private static List<String> inheritedNamesOf(SourceDesign tested) {
         InheritedFailures inherited = tested.inheritedFailures();
-        return inherited == null ? List.of() : inherited.names();
+        return inherited == null ? List.of() : inherited.namesOfBaseFailures();
     }
 }

@@ -15,11 +15,11 @@ public final class CacheRoot {
      * @throws SetupException if the environment names no cache, and the home directory is not an absolute path
      */
     public static Path standard() {
-        return standard(System.getenv(), home().toString()).toAbsolutePath().normalize();
+        return standard(System.getenv(), userHome().toString()).toAbsolutePath().normalize();
     }
 
     /** Java's own answer comes from the passwd file, and is {@code ?} for a uid that has no entry there. */
-    static Path home() {
+    static Path userHome() {
         String home = System.getenv().getOrDefault("HOME", "");
         return Path.of(home.isEmpty() ? System.getProperty("user.home", "") : home);
     }

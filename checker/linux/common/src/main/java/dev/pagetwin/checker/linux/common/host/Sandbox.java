@@ -87,7 +87,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
     /** False for a directory that is visible anyway, and for a directory that contains the user's home. */
     private static boolean shouldExpose(Path directory) {
         boolean isVisibleAnyway = SYSTEM_PATHS.stream().anyMatch(directory::startsWith);
-        return !isVisibleAnyway && !CacheRoot.home().startsWith(directory);
+        return !isVisibleAnyway && !CacheRoot.userHome().startsWith(directory);
     }
 
     private static Path real(Path path) {
@@ -116,7 +116,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         List<String> line = new ArrayList<>(List.of(bubblewrap));
         line.addAll(ISOLATION_OPTIONS);
         SYSTEM_PATHS.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
-        Path home = real(CacheRoot.home());
+        Path home = real(CacheRoot.userHome());
         // A home such as /usr/home/ann would be visible as part of /usr, so cover it with an empty tmpfs. But some
         // system accounts have a home such as /usr/sbin, and covering that would hide the system's programs.
         boolean isDeepInUsr = home.startsWith("/usr") && home.getNameCount() > 2;

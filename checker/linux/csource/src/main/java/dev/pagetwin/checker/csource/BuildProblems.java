@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * reason is a name that the stubs lack. {@link MissingNameSearch} supplies the messages of clang, and
  * {@link ModuleLinker} supplies the messages of the linker.
  */
-final class MissingNames {
+final class BuildProblems {
     /**
      * Matches clang's errors about an unknown or incomplete type, or an unknown identifier. The group is the quoted
      * name, without {@code const} and asterisks: {@code 'const struct foo *'} gives {@code struct foo}.
@@ -45,12 +45,12 @@ final class MissingNames {
      * @param location such as {@code mteswap.c:57: }, or empty
      * @param verb what the code does with the name: "calls" or "uses"
      */
-    void add(String name, String location, String verb) {
+    void addMissingName(String name, String location, String verb) {
         names.putIfAbsent(
                 name, location + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
     }
 
-    void addUnfixableProblem(String line) {
+    void addOtherProblem(String line) {
         unfixableLines.add(line);
     }
 
@@ -98,7 +98,7 @@ final class MissingNames {
             } else if (undeclaredCall.matches() && line.startsWith(file + ":")) {
                 String name = String.valueOf(undeclaredCall.group(2));
                 if (!defined.contains(name)) {
-                    add(name, /* location= */ undeclaredCall.group(1) + ": ", "calls");
+                    addMissingName(name, /* location= */ undeclaredCall.group(1) + ": ", "calls");
                 }
             }
         }
