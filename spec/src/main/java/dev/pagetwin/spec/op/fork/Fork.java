@@ -63,7 +63,7 @@ public record Fork(MmId mm, MmId child) implements Op {
                 childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));
             }
         }
-        return Outcome.ok(continueFrom(m.withMm(child, childMm), mm, child, /* from= */ 0));
+        return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, /* from= */ 0));
     }
 
     /** The child's VMA at the address. Null if the parent has none, or one with {@code MADV_DONTFORK}. */
@@ -110,7 +110,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             Va va = call.next();
             Pte pte = m.mm(mm).ptes().get(va);
             if (pte == null) { // reclaim has cleared the PTE since the call reached it
-                return Outcome.ok(continueFrom(m, mm, call.child(), va.index() + 1));
+                return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
             }
             if (pte instanceof Pte.Present p && Mapping.isExclusiveAndPinned(m, p.page())) {
                 // The page is pinned. It must be PMD-mapped, or the guard would have rejected the step. Only split the
@@ -132,7 +132,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             if (leaf != null) {
                 out = out.withMm(child, out.mm(child).withLeaf(va, leaf));
             }
-            return continueFrom(out, mm, child, va.index() + addresses.size());
+            return proceed(out, mm, child, va.index() + addresses.size());
         }
 
         /** Gives parent and child the same shared PTE. */
@@ -166,11 +166,11 @@ public record Fork(MmId mm, MmId child) implements Op {
 
     /** Advances the call past the PTE that it has just handled. */
     static Machine proceed(Machine m, MmId mm, Forking call) {
-        return continueFrom(m, mm, call.child(), call.next().index() + 1);
+        return proceed(m, mm, call.child(), call.next().index() + 1);
     }
 
     /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
-    private static Machine continueFrom(Machine m, MmId mm, MmId child, int from) {
+    private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
         for (Va va : m.mm(mm).ptes().keys()) {
             if (va.index() >= from && m.mm(mm).vmas().at(va).forkCopiesPtes()) {
                 return m.withCall(mm, new Forking(child, va));

@@ -156,9 +156,9 @@ public final class Migrate {
             }
             Pfn to = folio.destination();
             Folio destination = m.folio(to).inPlaceOf(folio); // takes over the source's flags and swap slot
-            Folio source = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
+            Folio old = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
             return Outcome.ok(m.withFolio(to, destination)
-                    .withFolio(page, source)
+                    .withFolio(page, old)
                     .withFile(m.file().replaced(page, to))); // a shmem page is replaced in the page cache too
         }
     }

@@ -10,8 +10,8 @@ import java.util.Objects;
 /**
  * Helpers for page allocation and PTE installation under dynamic tag storage. <em>Tag storage</em> is the RAM that
  * holds memory tags. Each page's tags have a fixed place in it, in one <em>block</em>. With dynamic tag storage
- * ({@code m.managed()}), a block may hold ordinary data until a page reserves it for tags. Otherwise every page always
- * has its tag storage.
+ * ({@code m.hasDynamicTagStorage()}), a block may hold ordinary data until a page reserves it for tags. Otherwise every
+ * page always has its tag storage.
  *
  * <p>A PTE <em>exposes</em> its page's tags if it is tagged and accessible.
  */

@@ -159,7 +159,7 @@ public final class Pageout {
 
         @Override
         public Outcome step(Machine m) {
-            // kept() counts the references of the page cache and of LRU isolation. Any other reference is an extra one.
+            // Any reference besides those of the page cache and of LRU isolation is an extra one.
             if (m.references(page) > m.kept(page)) {
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
