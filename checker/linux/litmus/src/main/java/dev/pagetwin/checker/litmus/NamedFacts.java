@@ -56,7 +56,7 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowedObserveCalls) {
     }
 
     /** The names of the facts that an outcome has for a call. {@code index} is the call's index, from 0. */
-    public Set<String> shownBy(int index, Call call) {
+    public Set<String> factNamesOfCall(int index, Call call) {
         Set<String> names = new LinkedHashSet<>(
                 narrowedObserveCalls.contains(index) ? List.of() : RunOutcome.factNamesShownBy(call));
         named.stream().filter(fact -> fact.call() == index).forEach(fact -> names.add(fact.name()));

@@ -67,7 +67,7 @@ final class CaseRunRecorder {
         this.limits = limits;
         this.limitDetector = new LimitDetector(settings, limits);
         for (int call = 0; call < calls.size(); call++) {
-            Set<String> askedFacts = testCase.facts().shownBy(call, calls.get(call));
+            Set<String> askedFacts = testCase.facts().factNamesOfCall(call, calls.get(call));
             factsByCall.add(
                     new CallFacts(calls.get(call), askedFacts, settings.plans().shownGranules(), data, limits));
         }
@@ -92,7 +92,7 @@ final class CaseRunRecorder {
         }
         if (remark.kind() == Remark.Kind.INJECTED && !hasInjectedFailure) {
             hasInjectedFailure = true;
-            setupEffects.addInjectedRun();
+            setupEffects.countRunWithInjectedFailure();
         }
         PlanLimit limit = remark.limit();
         if (limit != null) {

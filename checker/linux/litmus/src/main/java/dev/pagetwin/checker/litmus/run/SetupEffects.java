@@ -40,7 +40,7 @@ final class SetupEffects {
         hasLargeFolio |= m.folios().any(Folio::large);
     }
 
-    void addInjectedRun() {
+    void countRunWithInjectedFailure() {
         injectedRuns++;
     }
 

@@ -28,31 +28,31 @@ public enum CallType {
             Rule.UNDEFINED),
 
     // Reads of data and tags, by the process or by the kernel on its behalf.
-    READ("read va len", Reads.READ, CallFlag.READS_DATA, CallFlag.READS_TAGS),
-    LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA),
+    READ("read va len", Reads.READ, CallFlag.READS_MAPPED_DATA, CallFlag.READS_TAGS),
+    LOAD("load va granule", Reads.LOAD, CallFlag.READS_MAPPED_DATA),
     LDG("ldg va granule", Reads.LDG, CallFlag.READS_TAGS),
     CHECKED_LOAD("checked-load va granule tag", Reads.CHECKED_LOAD),
-    VM_READ("vm.read va granule", Reads.LOAD, CallFlag.TEARS, CallFlag.READS_DATA),
-    MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS, CallFlag.READS_DATA),
+    VM_READ("vm.read va granule", Reads.LOAD, CallFlag.COPIES_IN_PIECES, CallFlag.READS_MAPPED_DATA),
+    MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.COPIES_IN_PIECES, CallFlag.READS_MAPPED_DATA),
     /** An {@code O_DIRECT} write() to disk, which <em>reads</em> the process's page. */
-    DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE, CallFlag.READS_DATA),
+    DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.USES_PAGE_LATER, CallFlag.READS_MAPPED_DATA),
     PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.READS_TAGS),
-    COREDUMP("coredump va len", Images.COREDUMP, CallFlag.READS_DATA, CallFlag.READS_TAGS),
+    COREDUMP("coredump va len", Images.COREDUMP, CallFlag.READS_MAPPED_DATA, CallFlag.READS_TAGS),
 
     // Writes of data and tags.
     STORE("store va len granule granules data vary", Writes.STORE),
     STG("stg va len granule granules tag vary", Writes.STG),
-    VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
-    MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
+    VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.COPIES_IN_PIECES),
+    MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.COPIES_IN_PIECES),
     /** An {@code O_DIRECT} read() from disk, which <em>writes</em> the process's page. */
-    DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.HOLDS_PAGE),
+    DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.USES_PAGE_LATER),
     PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE),
 
     // Tags of several pages at once, and the writes of a device to a pinned page.
     PTRACE_PEEK_RANGE("ptrace.peek-range va len granule", TagRanges.COPY, CallFlag.READS_TAGS),
     PTRACE_POKE_RANGE("ptrace.poke-range va len granule tag vary", TagRanges.COPY),
     PIN("pin va", Pins.PIN),
-    DMA("dma va granule data", Pins.DMA, CallFlag.TEARS),
+    DMA("dma va granule data", Pins.DMA, CallFlag.COPIES_IN_PIECES),
     UNPIN("unpin", Pins.UNPIN),
 
     // Accesses by a KVM guest, whose memory is that of the calling process.
@@ -92,10 +92,10 @@ public enum CallType {
     REMOVE("madvise.remove va len", FileCalls.REMOVE),
     PUNCH("punch off len granule", FileCalls.PUNCH),
     TRUNCATE("truncate off granule", FileCalls.TRUNCATE),
-    FILE_READ("file.read off granule io", FileCalls.READ, CallFlag.TEARS),
-    FILE_SPLICE("file.splice off granule", FileCalls.SPLICE, CallFlag.HOLDS_PAGE),
-    FILE_UDMABUF("file.udmabuf off granule", FileCalls.UDMABUF, CallFlag.HOLDS_PAGE),
-    FILE_WRITE("file.write off granule data io", FileCalls.WRITE, CallFlag.TEARS),
+    FILE_READ("file.read off granule io", FileCalls.READ, CallFlag.COPIES_IN_PIECES),
+    FILE_SPLICE("file.splice off granule", FileCalls.SPLICE, CallFlag.USES_PAGE_LATER),
+    FILE_UDMABUF("file.udmabuf off granule", FileCalls.UDMABUF, CallFlag.USES_PAGE_LATER),
+    FILE_WRITE("file.write off granule data io", FileCalls.WRITE, CallFlag.COPIES_IN_PIECES),
 
     // userfaultfd.
     UFFD_REGISTER("uffd.register va len mode ends-wp", Userfaultfd.REGISTER),
@@ -103,10 +103,10 @@ public enum CallType {
     UFFD_PROTECT("uffd.protect va len wp", WriteProtection.PROTECT),
     UFFD_SCAN("uffd.scan va len", WriteProtection.SCAN),
     UFFD_PROTECTED("uffd.protected va len scan", WriteProtection.COUNT),
-    UFFD_COPY("uffd.copy va len wp", Userfaultfd.COPY, CallFlag.FILLS),
-    UFFD_ZERO("uffd.zero va len", Userfaultfd.ZERO, CallFlag.FILLS),
+    UFFD_COPY("uffd.copy va len wp", Userfaultfd.COPY, CallFlag.FILLS_EMPTY_PAGES),
+    UFFD_ZERO("uffd.zero va len", Userfaultfd.ZERO, CallFlag.FILLS_EMPTY_PAGES),
     UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),
-    UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.FILLS),
+    UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.FILLS_EMPTY_PAGES),
 
     // Self-contained tests of what Linux documents about MTE, and of requests that it must refuse.
     MTE_STATE("mte.state enable checks store-only include tco preferred across show", ThreadAbi.STATE),
@@ -219,7 +219,7 @@ public enum CallType {
 
     /** Whether the call may return an error even though its precondition holds. */
     public boolean mayReturnError() {
-        return isInvisibleToProcess() || rule.acceptsAnyResult() || has(CallFlag.FILLS);
+        return isInvisibleToProcess() || rule.acceptsAnyResult() || has(CallFlag.FILLS_EMPTY_PAGES);
     }
 
     /**
@@ -245,7 +245,7 @@ public enum CallType {
 
     /** Whether the call reports the data or tags that it reads at an address, as {@code load} and {@code ldg} do. */
     public boolean readsMapped(Content.Field field) {
-        return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_DATA);
+        return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_MAPPED_DATA);
     }
 
     /**

@@ -51,7 +51,7 @@ final class RaceLinearizability {
 
     private static boolean revealsStateOfPage(Call call) {
         // The result of a call that fills pages, such as UFFDIO_COPY, tells which pages were empty.
-        return call.type().isMemoryAccess() || call.type().has(CallFlag.FILLS);
+        return call.type().isMemoryAccess() || call.type().has(CallFlag.FILLS_EMPTY_PAGES);
     }
 
     private static boolean secondThreadOnlyAccessesOnePage(Step race) {
@@ -109,7 +109,7 @@ final class RaceLinearizability {
             return isSameProcess;
         }
         // A pipe, a dma-buf or a bio keeps a reference to the page, and uses it when it may no longer be mapped.
-        if (call.type().has(CallFlag.HOLDS_PAGE)) {
+        if (call.type().has(CallFlag.USES_PAGE_LATER)) {
             return true;
         }
         if (mayTearGranule(call, observer)) {
@@ -128,7 +128,7 @@ final class RaceLinearizability {
     private static boolean mayTearGranule(Call call, Call other) {
         boolean accessSameGranule = other.type().isMemoryAccess() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
         boolean eitherWrites = call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA);
-        return call.type().has(CallFlag.TEARS) && accessSameGranule && eitherWrites;
+        return call.type().has(CallFlag.COPIES_IN_PIECES) && accessSameGranule && eitherWrites;
     }
 
     /**
