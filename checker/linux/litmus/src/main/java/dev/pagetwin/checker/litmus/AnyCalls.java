@@ -70,7 +70,7 @@ public final class AnyCalls {
         boolean usesFile =
                 programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
         // A candidate accesses a granule (16 bytes with one tag) that the test writes too, but writes other values.
-        int granule = RunOutcome.writtenGranules(programInFile)[0];
+        int granule = RunOutcome.reportedGranules(programInFile)[0];
         int data = unusedValue(programInFile, Arg.DATA);
         int tag = unusedValue(programInFile, Arg.TAG);
         for (CallType type : CallType.values()) {

@@ -52,11 +52,11 @@ final class CallLineParser {
         }
         StringBuilder text = new StringBuilder(name);
         for (LitmusWord word : words.subList(1, words.size())) {
-            String argument = word.withErrorsHere(() -> withComputedSize(withVariablesReplaced(word)));
+            String argument = word.parseOrReject(() -> withComputedSize(withVariablesReplaced(word)));
             // A "*" is parsed as 1 for now. Each run sets its real value.
             text.append(" " + argument.replaceFirst(STARRED_ARGUMENT, "$1=1"));
             // Parse the text so far, and discard the result. If that fails, this word is the wrong one.
-            word.withErrorsHere(() -> Call.parse(text.toString()));
+            word.parseOrReject(() -> Call.parse(text.toString()));
         }
         Call call = Call.parse(text.toString());
         // The call "observe" reports the state of pages, but by default of only three pages. The test may make
@@ -89,7 +89,7 @@ final class CallLineParser {
                 throw word.withTextAt(found.start(), found.group()).unexpected("a variable of a for line");
             }
             usedVariables.add(variable);
-            return Sizes.asOperand(value); // puts brackets around an expression such as cont-1
+            return Sizes.bracketIfNeeded(value); // puts brackets around an expression such as cont-1
         });
     }
 

@@ -94,7 +94,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
      * One comparison of a fact. For example, {@code 5:tag=1,2} holds if the tag is 1 or 2. The {@code negated} term
      * {@code 5:!tag=1,2} holds if the tag is neither.
      *
-     * @param valuesByVariables the values to compare with, which can differ from case to case. A case is looked up by
+     * @param valuesByCase the values to compare with, which can differ from case to case. A case is looked up by
      *     its {@link Litmus.Case#valueByVariable}. For {@code 5:tag=$n}, the case {@code {n=1}} has the values {@code
      *     [1]}
      * @param comparedFact a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
@@ -103,14 +103,14 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
             Fact fact,
             boolean negated,
             Relation relation,
-            Map<Map<String, String>, List<String>> valuesByVariables,
+            Map<Map<String, String>, List<String>> valuesByCase,
             @Nullable Fact comparedFact) {
         private List<Fact> facts() {
             return comparedFact == null ? List.of(fact) : List.of(fact, comparedFact);
         }
 
         List<String> valuesFor(Litmus.Case testCase) {
-            return valuesByVariables.getOrDefault(testCase.valueByVariable(), List.of());
+            return valuesByCase.getOrDefault(testCase.valueByVariable(), List.of());
         }
 
         private boolean matches(Litmus.Case testCase, RunOutcome outcome, int page) {

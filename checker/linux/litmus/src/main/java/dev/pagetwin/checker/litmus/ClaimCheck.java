@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Column} holds the runs on one kernel, or on pagetwin's model. If a patch is tested, a second column holds the runs on
  * the <em>base</em>, the kernel without the patch.
  *
- * <p>{@link ClaimOnColumn} finds the cases that break a claim. Then there are three possible results:
+ * <p>{@link ClaimEvaluation} finds the cases that break a claim. Then there are three possible results:
  *
  * <ul>
  *   <li>The claim <em>does not hold</em> if a case breaks it. If the case breaks it on the base too, the patch is not
@@ -29,7 +29,7 @@ public final class ClaimCheck {
     /** The runs on the kernel or model under test. */
     private final Column column;
 
-    private final ClaimOnColumn evaluation;
+    private final ClaimEvaluation evaluation;
     /** Whether a message says for which values of the variables the claim does not hold. */
     private final boolean namesCases;
 
@@ -37,7 +37,7 @@ public final class ClaimCheck {
         this.test = test;
         this.claim = claim;
         this.column = column;
-        this.evaluation = new ClaimOnColumn(test, claim, column);
+        this.evaluation = new ClaimEvaluation(test, claim, column);
         this.namesCases = namesCases;
     }
 
@@ -63,7 +63,7 @@ public final class ClaimCheck {
     public static List<String> witnessesIn(OutcomeTable<?> table) {
         List<String> statements = new ArrayList<>();
         for (Claim claim : table.test().claims()) {
-            String witness = new ClaimOnColumn(table.test(), claim, table.tested()).describeShortestWitness();
+            String witness = new ClaimEvaluation(table.test(), claim, table.tested()).describeShortestWitness();
             if (witness != null) {
                 statements.add(witness);
             }
@@ -112,7 +112,7 @@ public final class ClaimCheck {
                     "cannot be judged: a limit of the model makes " + fact.name() + " unknown. " + limits.get(0));
         }
         // These two causes lead to different verdicts. If the model never has the fact, the claim is just skipped.
-        if (column.neverKnows(test, fact.name())) {
+        if (column.isAlwaysUnknown(test, fact.name())) {
             return cannotBeJudged(
                     Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
         }
@@ -169,7 +169,7 @@ public final class ClaimCheck {
 
     /** The result for cases that break the claim, when there is a base. Cases that also break it there are excused. */
     private UnmetClaim judgeAgainstBase(List<Litmus.Case> broken, Column base) {
-        ClaimOnColumn onBase = new ClaimOnColumn(test, claim, base);
+        ClaimEvaluation onBase = new ClaimEvaluation(test, claim, base);
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(onBase.breakingCases()));
         if (onlyWithPatch.isEmpty()) {
@@ -202,7 +202,7 @@ public final class ClaimCheck {
     private String describeBreaking(List<Litmus.Case> cases) {
         if (evaluation.needsOneWitness()) {
             // Such a claim is broken only if no chosen call satisfies it. So say just "n=1", without all those calls.
-            return test.describeValues(cases);
+            return test.describeVariables(cases);
         }
         return test.describe(cases);
     }

@@ -81,7 +81,7 @@ record ClaimParser(
         if (sides.length < 2 || declared == null || selectedValues.containsKey(variable)) {
             throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
         }
-        List<String> values = word.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(sides[1])));
+        List<String> values = word.parseOrReject(() -> Ranges.expand(sizes.evaluateRangeEnds(sides[1])));
         List<String> chosen = new ArrayList<>();
         for (String value : values) {
             chosen.add(findDeclaredValue(word, value, declared));
@@ -97,7 +97,7 @@ record ClaimParser(
         if (declared.contains(value)) {
             return value;
         }
-        String number = word.withErrorsHere(() -> sizes.evaluateAsPages(value));
+        String number = word.parseOrReject(() -> sizes.evaluateAsPages(value));
         word.rejectUnless(declared.contains(number), "values among " + Ranges.text(declared));
         return number;
     }
@@ -160,7 +160,7 @@ record ClaimParser(
             if (value == null) {
                 throw word.unexpected("a variable of a for line");
             }
-            return Sizes.asOperand(value);
+            return Sizes.bracketIfNeeded(value);
         });
     }
 
@@ -169,7 +169,7 @@ record ClaimParser(
         // Turn sizes such as cont into numbers (a folio order or a count of pages), and then expand the ranges.
         UnaryOperator<String> evaluateSize =
                 fact.type() == Fact.Type.ORDER ? sizes::evaluateAsOrder : sizes::evaluateAsPages;
-        List<String> values = word.withErrorsHere(() -> Ranges.expand(Sizes.mapValues(operand, evaluateSize)));
+        List<String> values = word.parseOrReject(() -> Ranges.expand(Sizes.evaluateEach(operand, evaluateSize)));
         if (relation == Claim.Relation.EQUAL) {
             word.rejectUnless(
                     fact.type().allows(values), fact.name() + "=" + fact.type().expected());

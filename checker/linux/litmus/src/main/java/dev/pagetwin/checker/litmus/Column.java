@@ -34,7 +34,7 @@ public interface Column {
     }
 
     /** Whether a fact is never known: no outcome has a value for it in any call for which the test asks for it. */
-    default boolean neverKnows(Litmus test, String name) {
+    default boolean isAlwaysUnknown(Litmus test, String name) {
         for (Litmus.Case testCase : test.cases()) {
             for (Fact fact : testCase.factsNamedInFile()) {
                 if (fact.name().equals(name)

@@ -31,7 +31,7 @@ public record Fact(int call, String name) {
         /** A NUMA node. */
         NODE("0,1", "0"),
         /** How many users a page or a swap slot has. */
-        MAPCOUNT("0.." + Arg.PAGES.max(), "0"),
+        USER_COUNT("0.." + Arg.PAGES.max(), "0"),
         /** The order of a folio: it has 2 to the power of this many pages. With 4K pages, order 18 is 1 GB. */
         ORDER("0..18"),
         /** A cost or a counter, such as the number of page faults. */
@@ -110,7 +110,7 @@ public record Fact(int call, String name) {
             case "data" -> Type.DATA;
             case "tag" -> Type.TAG;
             case "node" -> Type.NODE;
-            case "mapcount", RunOutcome.SWAP_COUNT -> Type.MAPCOUNT;
+            case "mapcount", RunOutcome.SWAP_COUNT -> Type.USER_COUNT;
             case RunOutcome.ORDER -> Type.ORDER;
             default -> CallMeasure.named(name) == null ? Type.FLAG : Type.MEASURE;
         };

@@ -279,7 +279,7 @@ public record Litmus(
      */
     public String describe(List<Case> described) {
         if (!hasAnyLine()) {
-            return describeValues(described);
+            return describeVariables(described);
         }
         // Families with the same chosen calls share one entry, as n=1 and n=2 do in "n=1,2 any: fork".
         Map<String, List<Case>> casesByChoices = new LinkedHashMap<>();
@@ -290,7 +290,7 @@ public record Litmus(
             casesByChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(representative);
         }
         StringJoiner entries = new StringJoiner("; ");
-        casesByChoices.forEach((choices, sharing) -> entries.add((describeValues(sharing) + " " + choices).strip()));
+        casesByChoices.forEach((choices, sharing) -> entries.add((describeVariables(sharing) + " " + choices).strip()));
         return entries.toString();
     }
 
@@ -303,7 +303,7 @@ public record Litmus(
     }
 
     /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
-    public String describeValues(List<Case> described) {
+    public String describeVariables(List<Case> described) {
         List<String> variables = List.copyOf(cases.get(0).valueByVariable.keySet());
         return String.join(
                 "; ",

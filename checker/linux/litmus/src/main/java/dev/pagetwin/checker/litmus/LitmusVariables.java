@@ -47,7 +47,7 @@ final class LitmusVariables {
                 : LitmusWord.wordOrEndOfLine(words, FIRST_VALUE_WORD);
         String compactList = valueList.text().replace(", ", ",");
         // Turn symbolic sizes into numbers, and ranges such as 1..4 into their values.
-        List<String> expanded = valueList.withErrorsHere(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
+        List<String> expanded = valueList.parseOrReject(() -> Ranges.expand(sizes.evaluateRangeEnds(compactList)));
         List<String> values = expanded.stream().distinct().toList();
         valueList.rejectUnless(
                 (long) combinations.size() * values.size() <= Litmus.MAX_CASES,

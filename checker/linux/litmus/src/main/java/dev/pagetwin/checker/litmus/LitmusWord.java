@@ -60,7 +60,7 @@ record LitmusWord(String file, int line, int column, String text) {
     }
 
     /** Runs a parser, and turns its {@link IllegalArgumentException} into a {@link BadInput} at this word. */
-    <T> T withErrorsHere(Supplier<T> parser) {
+    <T> T parseOrReject(Supplier<T> parser) {
         try {
             return parser.get();
         } catch (IllegalArgumentException e) {

@@ -179,7 +179,7 @@ public record RunOutcome(List<Map<String, List<String>>> factsByCall) {
      * The granules of a page whose data and tags go into an outcome. These are the granules that the program writes, or
      * granule 0 if it writes none. A {@code read} call checks the other granules too, but does not report them.
      */
-    public static int[] writtenGranules(Program program) {
+    public static int[] reportedGranules(Program program) {
         int[] granules = program.calls().stream()
                 .filter(call -> call.type().takes(Arg.DATA) || call.type().takes(Arg.TAG))
                 .flatMapToInt(

@@ -97,14 +97,14 @@ public record Sizes(int pageSize) {
      * Prepares the value of a test's variable for use inside an expression, by putting brackets around it if needed. So
      * {@code 2*$n} with {@code n=cont-1} becomes {@code 2*(cont-1)}.
      */
-    static String asOperand(String value) {
+    static String bracketIfNeeded(String value) {
         return EXPRESSION.matcher(value).matches() && !value.matches(OPERAND) ? "(" + value + ")" : value;
     }
 
     /** Evaluates the ends of each range in a list. With 4K pages, {@code 1,cont..2*cont} becomes {@code 1,16..32}. */
-    String withNumericRanges(String list) {
+    String evaluateRangeEnds(String list) {
         return Stream.of(list.split(",", -1))
-                .map(part -> part.contains("..") ? mapValues(part, this::evaluateAsPages) : part)
+                .map(part -> part.contains("..") ? evaluateEach(part, this::evaluateAsPages) : part)
                 .collect(Collectors.joining(","));
     }
 
@@ -112,7 +112,7 @@ public record Sizes(int pageSize) {
      * Applies {@link #evaluateAsPages} or {@link #evaluateAsOrder} to each value of a list, and to each end of its
      * ranges.
      */
-    static String mapValues(String list, UnaryOperator<String> compute) {
+    static String evaluateEach(String list, UnaryOperator<String> compute) {
         return VALUE_IN_LIST.matcher(list).replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
     }
 

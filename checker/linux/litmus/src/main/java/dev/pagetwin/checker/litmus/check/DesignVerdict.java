@@ -91,7 +91,7 @@ public record DesignVerdict(DesignColumn column) {
         // A fact can be unknown for two reasons. Either the model does not have the fact at all, or a limit (a known
         // difference from Linux) has hidden its value. Keep only the first kind.
         List<String> factsMissingFromModel = unknownFacts().stream()
-                .filter(name -> column.neverKnows(column.test(), name))
+                .filter(name -> column.isAlwaysUnknown(column.test(), name))
                 .filter(name ->
                         column.modelLimitsHiding(name, column.test().cases()).isEmpty())
                 .toList();

@@ -54,7 +54,7 @@ final class GuestSettings {
         setup = program.setup();
         plans = new CallPlans(
                 FolioSizes.of(setup),
-                IntStream.of(RunOutcome.writtenGranules(program)).boxed().toList());
+                IntStream.of(RunOutcome.reportedGranules(program)).boxed().toList());
         swapDevice = setup.get(Arg.SWAP);
         hasLargeShmemFolios = setup.has(Arg.ORDER);
     }

@@ -55,7 +55,7 @@ public final class KernelAnswer {
         // cover the granules that the program writes.
         int[] granules = call.type().takes(Arg.GRANULE)
                 ? new int[] {call.get(Arg.GRANULE)}
-                : RunOutcome.writtenGranules(program);
+                : RunOutcome.reportedGranules(program);
         for (Observation.Access page : completion.seen().pages()) {
             for (int granule : granules) {
                 facts.addAccess(call, page, granule);

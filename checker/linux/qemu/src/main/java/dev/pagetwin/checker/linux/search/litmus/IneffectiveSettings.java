@@ -58,7 +58,7 @@ public final class IneffectiveSettings {
         List<String> warnings = new ArrayList<>();
         casesByWarning.forEach((warning, cases) -> {
             boolean appliesToAllCases = cases.size() == families.size();
-            warnings.add(appliesToAllCases ? warning : "for " + test.describeValues(cases) + ", " + warning);
+            warnings.add(appliesToAllCases ? warning : "for " + test.describeVariables(cases) + ", " + warning);
         });
         return warnings;
     }

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The <em>outcome</em> of a run has the values that its calls have reported. A value can be unknown, for example if
  * the kernel does not report it.
  */
-record ClaimOnColumn(Litmus test, Claim claim, Column column) {
+record ClaimEvaluation(Litmus test, Claim claim, Column column) {
     List<Litmus.Case> applicableCases() {
         return test.cases().stream().filter(claim::appliesTo).toList();
     }
@@ -139,7 +139,7 @@ record ClaimOnColumn(Litmus test, Claim claim, Column column) {
         String run = knownOutcomes(witness).stream()
                 .filter(outcome -> claim.holdsFor(witness, List.of(outcome)))
                 .map(outcome -> column.describeRun(witness, outcome))
-                .min(Comparator.comparingInt(ClaimOnColumn::countWords))
+                .min(Comparator.comparingInt(ClaimEvaluation::countWords))
                 .orElseThrow();
         String description = Stream.of(test.describe(List.of(witness)), run)
                 .filter(part -> !part.isEmpty())
