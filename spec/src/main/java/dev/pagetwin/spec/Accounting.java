@@ -40,6 +40,6 @@ public record Accounting(
     }
 
     private static List<Pfn> frames(Machine m) {
-        return m.managed() ? m.bounds().pfns() : List.of();
+        return m.hasDynamicTagStorage() ? m.bounds().pfns() : List.of();
     }
 }

@@ -53,7 +53,7 @@ public interface TagStorageQueries {
     List<Pfn> pagesOf(Pfn page);
 
     /** Whether tag storage is managed dynamically; if not, every page has fixed tag storage. */
-    default boolean managed() {
+    default boolean hasDynamicTagStorage() {
         return !bounds().regions().isEmpty();
     }
 
@@ -81,13 +81,13 @@ public interface TagStorageQueries {
 
     /** Whether the page can be tagged: tag storage is fixed, or the page is a data page of a region. */
     default boolean taggable(Pfn page) {
-        return !managed() || region(page) != null;
+        return !hasDynamicTagStorage() || region(page) != null;
     }
 
     /** Whether the page has tag storage now. If not, the kernel must keep the page's tags elsewhere. */
     default boolean hasStorage(Pfn page) {
         boolean isSetAsideAtBoot = bounds().profile().claim() == Claim.ALWAYS && taggable(page);
-        return !managed() || isSetAsideAtBoot || page(page).reserved();
+        return !hasDynamicTagStorage() || isSetAsideAtBoot || page(page).reserved();
     }
 
     /**
@@ -128,14 +128,14 @@ public interface TagStorageQueries {
     }
 
     /** The fault that is reserving tag storage, or null. At most one fault does so at a time. */
-    default Call.@Nullable Reserving claim() {
+    default Call.@Nullable Reserving reservationInProgress() {
         MmId mm = mms().first(space -> space.call() instanceof Call.Reserving);
         return mm != null && mms().at(mm).call() instanceof Call.Reserving call ? call : null;
     }
 
     /** Whether the reservation in progress covers this block. */
     default boolean claimed(Pfn block) {
-        Call.Reserving reservation = claim();
+        Call.Reserving reservation = reservationInProgress();
         return reservation != null && blocks(reservation.page()).contains(block);
     }
 

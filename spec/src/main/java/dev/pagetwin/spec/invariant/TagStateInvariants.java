@@ -52,6 +52,6 @@ final class TagStateInvariants {
 
     /** A page reserves RAM for its tags only if the kernel manages that RAM, and has not set it all aside at boot. */
     private static boolean canPagesReserveStorage(Machine m) {
-        return m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
+        return m.hasDynamicTagStorage() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
     }
 }

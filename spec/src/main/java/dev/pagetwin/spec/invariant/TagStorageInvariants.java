@@ -72,7 +72,7 @@ final class TagStorageInvariants {
     private TagStorageInvariants() {}
 
     private static void checkTaggedPtes(Machine m, Checks checks) {
-        boolean isStorageDynamic = m.managed();
+        boolean isStorageDynamic = m.hasDynamicTagStorage();
         PteWalker.present(m, (mm, va, pte, expectedContent) -> {
             if (isStorageDynamic && pte.exposesTags()) {
                 checks.expect(m.hasStorage(pte.page()), mm, va);
@@ -114,7 +114,7 @@ final class TagStorageInvariants {
     }
 
     private static void checkLargeFolios(Machine m, Checks checks) {
-        boolean isStorageDynamic = m.managed();
+        boolean isStorageDynamic = m.hasDynamicTagStorage();
         m.folios().forEach((head, folio) -> {
             if (isStorageDynamic && folio.large()) {
                 checks.expect(hasUniformStorage(m, head), head);

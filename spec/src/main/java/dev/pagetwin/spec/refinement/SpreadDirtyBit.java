@@ -41,7 +41,7 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         List<Outcome> outcomes = new ArrayList<>();
         // Case 1: the store came first, then the bit was spread, and then the step ran. We must guess to which pages
         // the bit was spread. The first guess is the pages that are dirty in the design's state.
-        Machine afterStore = store.accessed(before, /* contiguous= */ false); // dirties only the store's own PTE
+        Machine afterStore = store.afterAccess(before, /* contiguous= */ false); // dirties only the store's own PTE
         outcomes.add(step.apply(spread(afterStore, this::isDirtyInDesign)));
         // The step may have removed a PTE that had the bit. So the second guess adds the pages that are now unmapped.
         outcomes.add(step.apply(spread(afterStore, page -> isDirtyInDesign(page) || !isMappedIn(design, page))));
@@ -51,9 +51,9 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         // Case 2: the step came first, and then the store. The bit may not spread to a page that the step has cleaned.
         Outcome stepOutcome = step.apply(before);
         Machine afterStep = stepOutcome.machine();
-        if (store.isMapped(afterStep)) { // the store's PTE is still present
+        if (store.isPtePresent(afterStep)) { // the store's PTE is still present
             Predicate<Pfn> wasCleaned = page -> isDirtyIn(before, page) && !isDirtyIn(afterStep, page);
-            Machine afterBoth = store.accessed(afterStep, /* contiguous= */ false);
+            Machine afterBoth = store.afterAccess(afterStep, /* contiguous= */ false);
             Machine afterSpread = spread(afterBoth, page -> isDirtyInDesign(page) && !wasCleaned.test(page));
             outcomes.add(new Outcome(stepOutcome.result(), afterSpread));
         }

@@ -61,7 +61,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     /** The same access at another moment. */
-    public PteRace at(boolean countsWrites, int accessNumber) {
+    public PteRace atMoment(boolean countsWrites, int accessNumber) {
         return new PteRace(access, mm, va, countsWrites, accessNumber);
     }
 
@@ -92,20 +92,20 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
      */
     public List<Outcome> outcomes(Machine before, boolean contiguous, Function<Machine, Outcome> step) {
         List<Outcome> outcomes = new ArrayList<>();
-        if (isMapped(before)) {
-            Outcome accessFirst = step.apply(accessed(before, contiguous));
+        if (isPtePresent(before)) {
+            Outcome accessFirst = step.apply(afterAccess(before, contiguous));
             outcomes.add(accessFirst);
         }
         Outcome stepAlone = step.apply(before);
-        if (isMapped(stepAlone.machine())) {
-            Outcome stepFirst = new Outcome(stepAlone.result(), accessed(stepAlone.machine(), contiguous));
+        if (isPtePresent(stepAlone.machine())) {
+            Outcome stepFirst = new Outcome(stepAlone.result(), afterAccess(stepAlone.machine(), contiguous));
             outcomes.add(stepFirst);
         }
         return outcomes.isEmpty() ? List.of(stepAlone) : outcomes;
     }
 
     /** Whether the PTE of the access is present. */
-    public boolean isMapped(Machine m) {
+    public boolean isPtePresent(Machine m) {
         return m.alive(mm) && m.mm(mm).present(va) != null;
     }
 
@@ -114,7 +114,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
      * ({@code contiguous}), its flags stand for the whole contpte block. The access is then applied to each address of
      * the block that maps the same folio.
      */
-    public Machine accessed(Machine m, boolean contiguous) {
+    public Machine afterAccess(Machine m, boolean contiguous) {
         Pfn folio = m.head(m.mm(mm).presentAt(va).page());
         Machine out = m;
         List<Va> addresses = contiguous ? blockAround(m.bounds(), va) : List.of(va);

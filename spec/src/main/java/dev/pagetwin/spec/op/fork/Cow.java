@@ -85,7 +85,7 @@ public final class Cow {
             Pfn from = m.mm(mm).presentAt(va).page();
             Vma vma = m.mm(mm).vmas().at(va);
             // Linux never copies an exclusive page: it reuses it.
-            return m.page(from).exclusive() ? EXCLUSIVE : copyGuard(m, from, page, busy, vma);
+            return m.page(from).exclusive() ? EXCLUSIVE : canCopy(m, from, page, busy, vma);
         }
 
         @Override
@@ -167,7 +167,7 @@ public final class Cow {
     /**
      * Preconditions of a copy: the page is shared or has a transient reference, and the frame {@code to} is available.
      */
-    static @Nullable Rejection copyGuard(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
+    static @Nullable Rejection canCopy(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
         // With a single owner and no transient reference (busy), Linux would reuse the page instead.
         return !busy && hasSingleOwner(m, from) ? EXCLUSIVE : Guards.canAllocate(m, to, vma.mte());
     }

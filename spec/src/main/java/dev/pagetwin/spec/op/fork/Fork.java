@@ -165,7 +165,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     }
 
     /** Advances the call past the PTE that it has just handled. */
-    static Machine proceed(Machine m, MmId mm, Forking call) {
+    static Machine proceedPastPte(Machine m, MmId mm, Forking call) {
         return proceed(m, mm, call.child(), call.next().index() + 1);
     }
 

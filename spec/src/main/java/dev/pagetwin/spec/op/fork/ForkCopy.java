@@ -71,6 +71,6 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         out = Mapping.mapNewPage(out, call.child(), va, childPte);
         // Record that the child must read the same content at this address as the parent.
         out = Fork.copyExpectedContent(out, mm, call.child(), va);
-        return Outcome.ok(Fork.proceed(out, mm, call)); // advances the fork to its next PTE
+        return Outcome.ok(Fork.proceedPastPte(out, mm, call)); // advances the fork to its next PTE
     }
 }

@@ -64,7 +64,7 @@ public final class Unshare {
                 return rejection;
             }
             Pfn from = m.mm(mm).presentAt(va).page();
-            return Cow.copyGuard(m, from, page, busy, m.mm(mm).vmas().at(va));
+            return Cow.canCopy(m, from, page, busy, m.mm(mm).vmas().at(va));
         }
 
         @Override

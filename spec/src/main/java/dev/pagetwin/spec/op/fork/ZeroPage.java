@@ -151,7 +151,7 @@ public final class ZeroPage {
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(Fork.proceed(m, mm, m.call(mm, Forking.class)));
+            return Outcome.ok(Fork.proceedPastPte(m, mm, m.call(mm, Forking.class)));
         }
     }
 }

@@ -140,7 +140,7 @@ public final class Pmd {
                 return rejection;
             }
             for (Va address : m.mm(mm).pagesAt(va)) {
-                rejection = MigrationEntries.readyToRemap(m, mm, address);
+                rejection = MigrationEntries.canRemapPteOrPmd(m, mm, address);
                 if (rejection != null) {
                     return rejection;
                 }

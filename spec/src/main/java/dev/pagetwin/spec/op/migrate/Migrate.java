@@ -54,7 +54,7 @@ public final class Migrate {
             if (folio.writeback()) {
                 return UNDER_WRITEBACK;
             }
-            boolean isUnreferenced = Folios.mappingReferences(m, page) == 0 && m.kept(page) == 0;
+            boolean isUnreferenced = Folios.mappingReferences(m, page) == 0 && m.cacheAndLruReferences(page) == 0;
             return isUnreferenced ? NOT_MAPPED : null;
         }
 
@@ -73,7 +73,7 @@ public final class Migrate {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canUnmapPte(m, mm, va);
-            return rejection == null ? isolated(m, m.mm(mm).presentAt(va).page()) : rejection;
+            return rejection == null ? requireIsolated(m, m.mm(mm).presentAt(va).page()) : rejection;
         }
 
         @Override
@@ -97,7 +97,7 @@ public final class Migrate {
     public record Copy(Pfn page, @Nullable Pfn to) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolated(m, page);
+            Rejection rejection = requireIsolated(m, page);
             if (rejection != null) {
                 return rejection;
             }
@@ -112,7 +112,7 @@ public final class Migrate {
             if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
                 return PINNED;
             }
-            if (m.folio(page).copyUncommitted()) { // that destination must be used
+            if (m.folio(page).hasPendingDestination()) { // that destination must be used
                 return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
             }
             return Folios.canAllocate(m, to, m.folio(page).order(), TagStorageUse.needsTaggableDestination(m, page));
@@ -123,9 +123,9 @@ public final class Migrate {
             if (to == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            boolean isAllocated = m.folio(page).copyUncommitted();
+            boolean isAllocated = m.folio(page).hasPendingDestination();
             Machine out = isAllocated ? m : new MigrateAlloc(page, to).step(m).machine();
-            Folio source = m.folio(page).withTo(new Destination(to, /* moved= */ false));
+            Folio source = m.folio(page).withDestination(new Destination(to, /* moved= */ false));
             return Outcome.ok(Folios.copyPages(out, page, to).withFolio(page, source));
         }
     }
@@ -151,12 +151,12 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Folio folio = m.folio(page);
-            if (busy || m.references(page) > m.kept(page)) {
+            if (busy || m.references(page) > m.cacheAndLruReferences(page)) {
                 return Outcome.failed(Errno.EAGAIN, m);
             }
             Pfn to = folio.destination();
             Folio destination = m.folio(to).inPlaceOf(folio); // takes over the source's flags and swap slot
-            Folio old = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
+            Folio old = folio.withDirty(false).withSlot(null).withDestination(new Destination(to, /* moved= */ true));
             return Outcome.ok(m.withFolio(to, destination)
                     .withFolio(page, old)
                     .withFile(m.file().replaced(page, to))); // a shmem page is replaced in the page cache too
@@ -174,7 +174,7 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Folio folio = m.folio(page);
-            return Outcome.ok(unlockAndPut(m.withFolio(page, folio.withTo(null)), folio.destination()));
+            return Outcome.ok(unlockAndPut(m.withFolio(page, folio.withDestination(null)), folio.destination()));
         }
     }
 
@@ -207,11 +207,11 @@ public final class Migrate {
     public record Finish(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolated(m, page);
+            Rejection rejection = requireIsolated(m, page);
             if (rejection != null) {
                 return rejection;
             }
-            if (m.folio(page).copyUncommitted()) {
+            if (m.folio(page).hasPendingDestination()) {
                 return NOT_MOVED;
             }
             return Folios.migrationEntries(m, page) > 0 ? STILL_MIGRATING : null;
@@ -225,25 +225,25 @@ public final class Migrate {
         }
     }
 
-    static @Nullable Rejection isolated(Machine m, Pfn page) {
+    static @Nullable Rejection requireIsolated(Machine m, Pfn page) {
         return Guards.requireIsolatedBy(m, page, FolioLock.MIGRATION);
     }
 
     /** Requires that the page is isolated, and has a destination that has not replaced it yet. */
     private static @Nullable Rejection requirePendingDestination(Machine m, Pfn page) {
-        Rejection rejection = isolated(m, page);
+        Rejection rejection = requireIsolated(m, page);
         if (rejection != null) {
             return rejection;
         }
         if (m.folio(page).moved()) {
             return MOVED;
         }
-        return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
+        return m.folio(page).hasPendingDestination() ? null : NOT_COPIED;
     }
 
     /** Unlocks the folio, forgets its destination, and frees it if it has no references. */
     private static Machine unlockAndPut(Machine m, Pfn page) {
-        Folio unlocked = m.folio(page).withLock(FolioLock.NONE).withTo(null);
+        Folio unlocked = m.folio(page).withLock(FolioLock.NONE).withDestination(null);
         return Release.put(m.withFolio(page, unlocked), page);
     }
 }

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record MigrateAlloc(Pfn page, Pfn to) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Migrate.isolated(m, page);
+        Rejection rejection = Migrate.requireIsolated(m, page);
         if (rejection != null) {
             return rejection;
         }
@@ -45,6 +45,6 @@ public record MigrateAlloc(Pfn page, Pfn to) implements Op {
         Folio source = m.folio(page);
         Folio destination = Folio.of(source.order()).withLock(FolioLock.DESTINATION);
         Machine out = TagStorageUse.allocateFolio(m, to, destination, TagStorageUse.needsTaggableDestination(m, page));
-        return Outcome.ok(out.withFolio(page, source.withTo(Destination.allocated(to))));
+        return Outcome.ok(out.withFolio(page, source.withDestination(Destination.allocated(to))));
     }
 }

@@ -114,7 +114,7 @@ public final class Folios {
     }
 
     /** Requires naturally aligned, free slots; null models a failed allocation. */
-    public static @Nullable Rejection canAllocate(Machine m, @Nullable SlotId slot, int order) {
+    public static @Nullable Rejection requireFreeSlots(Machine m, @Nullable SlotId slot, int order) {
         if (slot == null) {
             return null;
         }
@@ -137,7 +137,7 @@ public final class Folios {
         SlotId firstOfDevice = m.bounds().slotsOf(m.bounds().swapDeviceOf(slot)).get(0);
         // Slots are numbered by their devices' priority, highest first. So try all slots below this device's first.
         for (SlotId candidate : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
-            if (m.deviceStateOf(candidate) == SwapDeviceState.ON && canAllocate(m, candidate, order) == null) {
+            if (m.deviceStateOf(candidate) == SwapDeviceState.ON && requireFreeSlots(m, candidate, order) == null) {
                 return true;
             }
         }

@@ -107,7 +107,7 @@ public final class Guards {
         if (m.deviceStateOf(slot) != SwapDeviceState.ON) {
             return Rejection.SWAP_NOT_ON;
         }
-        Rejection rejection = Folios.canAllocate(m, slot, order);
+        Rejection rejection = Folios.requireFreeSlots(m, slot, order);
         if (rejection != null) {
             return rejection;
         }

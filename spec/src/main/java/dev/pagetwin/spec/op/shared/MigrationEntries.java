@@ -23,11 +23,11 @@ public final class MigrationEntries {
             return Rejection.NO_SUCH_MM;
         }
         boolean isPmdMigrationEntry = m.mm(mm).pmdMapped(va) && m.mm(mm).migration(va) != null;
-        return isPmdMigrationEntry ? Rejection.PMD_MAPPED : readyToRemap(m, mm, va);
+        return isPmdMigrationEntry ? Rejection.PMD_MAPPED : canRemapPteOrPmd(m, mm, va);
     }
 
     /** Preconditions for removing a migration entry, at PTE or PMD level. */
-    public static @Nullable Rejection readyToRemap(Machine m, MmId mm, Va va) {
+    public static @Nullable Rejection canRemapPteOrPmd(Machine m, MmId mm, Va va) {
         Pte.Migration entry = m.mm(mm).migration(va);
         if (entry == null) {
             return Rejection.NOT_MIGRATING;
@@ -35,7 +35,7 @@ public final class MigrationEntries {
         if (!m.mm(mm).vmas().has(va)) {
             return Rejection.NOT_MAPPED;
         }
-        if (m.folio(entry.page()).copyUncommitted()) { // the migration has yet to switch to its destination or give up
+        if (m.folio(entry.page()).hasPendingDestination()) { // the migration has yet to switch to its destination or give up
             return Rejection.NOT_MOVED;
         }
         return Mapping.waitsForTags(m, pteAfterMigration(m, mm, va, entry));

@@ -24,7 +24,7 @@ public final class TagStorageUse {
      */
     public static Machine allocateFolio(Machine m, Pfn page, Folio folio, boolean tagged) {
         Machine out = m.withFolio(page, folio);
-        return tagged && m.managed() && canReserveNow(out, page) ? out.withStorage(page) : out;
+        return tagged && m.hasDynamicTagStorage() && canReserveNow(out, page) ? out.withStorage(page) : out;
     }
 
     /** Whether the folio's blocks can be reserved without waiting. */
@@ -62,7 +62,7 @@ public final class TagStorageUse {
      * rule, a page that is migrated in order to get tags could move from one untaggable frame to another forever.
      */
     public static boolean needsTaggableDestination(Machine m, Pfn page) {
-        return m.managed()
+        return m.hasDynamicTagStorage()
                 && m.pagesOf(page).stream()
                         .anyMatch(subpage ->
                                 m.page(subpage).tagged() || m.page(subpage).reserved() || inTaggedVma(m, subpage));

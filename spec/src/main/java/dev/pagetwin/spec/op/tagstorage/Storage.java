@@ -106,7 +106,7 @@ public final class Storage {
             if (!m.pagesOf(entry.page()).stream().allMatch(m::taggable)) { // some frame can never have tags
                 return NOT_TAGGABLE;
             }
-            if (m.claim() != null) { // another fault is reserving, and holds the mutex
+            if (m.reservationInProgress() != null) { // another fault is reserving, and holds the mutex
                 return STORAGE_LOCKED;
             }
             // The fault must wait for a locked folio, except if migration has yet to copy it (awaitsCopy). At that

@@ -16,7 +16,7 @@ final class RaceMoments {
 
     /** The same access, just before the first write. */
     static PteRace first(PteRace race) {
-        return race.at(/* countsWrites= */ true, /* accessNumber= */ 1);
+        return race.atMoment(/* countsWrites= */ true, /* accessNumber= */ 1);
     }
 
     /**
@@ -26,10 +26,10 @@ final class RaceMoments {
      */
     static @Nullable PteRace next(PteRace last, boolean overlapped) {
         if (overlapped) {
-            return last.at(last.beforeWrite(), last.number() + 1);
+            return last.atMoment(last.beforeWrite(), last.number() + 1);
         }
         if (last.beforeWrite()) {
-            return last.at(/* countsWrites= */ false, /* accessNumber= */ 1);
+            return last.atMoment(/* countsWrites= */ false, /* accessNumber= */ 1);
         }
         return null;
     }

@@ -83,7 +83,7 @@ public final class FailingRaceFinder {
         Verdict verdict = tryRace(earlier, before, op, race);
         while (verdict == Verdict.PASSED) {
             // The same race, one read later.
-            race = race.at(/* countsWrites= */ false, race.number() + 1);
+            race = race.atMoment(/* countsWrites= */ false, race.number() + 1);
             verdict = tryRace(earlier, before, op, race);
         }
         return verdict == Verdict.FAILED ? new Raced(op, race) : null;

@@ -106,7 +106,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
 
     /** If the machine reserves memory for tags on demand: whether both sides have reserved the same memory. */
     private boolean hasCorrectTagStorage(Machine spec) {
-        boolean reservesOnDemand = spec.managed();
+        boolean reservesOnDemand = spec.hasDynamicTagStorage();
         return !reservesOnDemand || impl.matchesTagStorage(spec);
     }
 

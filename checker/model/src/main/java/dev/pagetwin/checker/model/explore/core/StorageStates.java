@@ -46,7 +46,7 @@ public final class StorageStates {
                         core.tagged().add(present.page());
                     }
                 }));
-        Call.Reserving reservationInProgress = m.claim();
+        Call.Reserving reservationInProgress = m.reservationInProgress();
         if (reservationInProgress != null) {
             Pfn folio = reservationInProgress.page();
             core.reserving().addAll(m.pagesOf(folio));

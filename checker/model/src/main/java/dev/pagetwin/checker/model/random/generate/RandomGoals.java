@@ -234,7 +234,7 @@ final class RandomGoals extends KernelGoals {
      */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
-        boolean hasDynamicTagStorage = m.managed();
+        boolean hasDynamicTagStorage = m.hasDynamicTagStorage();
         if (hasDynamicTagStorage && !hasTagsEnabled(m, mm, va) && random.nextBoolean()) {
             Op inTagStorage = faultIntoTagStorage(m, mm, va, write);
             if (inTagStorage != null) {
@@ -270,7 +270,7 @@ final class RandomGoals extends KernelGoals {
      */
     private @Nullable Op maybeWaitForTagStorage(Machine m, Large.Fault fault) {
         Pfn page = fault.page();
-        boolean hasDynamicTagStorage = m.managed();
+        boolean hasDynamicTagStorage = m.hasDynamicTagStorage();
         if (page == null || !hasDynamicTagStorage || !preset.isOn("tagged-alloc") || random.nextBoolean()) {
             return fault;
         }

@@ -150,7 +150,7 @@ final class FinishingSteps {
             return chooser.firstPossible(
                     m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
-        if (m.folio(head).copyUncommitted()) {
+        if (m.folio(head).hasPendingDestination()) {
             // The folio has been copied, but the copy has not replaced it yet. Replace it, or else undo the migration.
             Op replace = new Migrate.Move(head, /* busy= */ false);
             boolean wouldSucceed = replace.apply(m).result().equals(Result.OK); // apply() does not change m

@@ -46,7 +46,7 @@ final class TagStorageReuse {
      * @param isSelected gets the first frame of each block
      */
     void storeDataInBlocks(Predicate<Pfn> isSelected) {
-        boolean hasDynamicTagStorage = run.machine().managed();
+        boolean hasDynamicTagStorage = run.machine().hasDynamicTagStorage();
         if (!hasDynamicTagStorage) {
             return;
         }

@@ -71,12 +71,12 @@ public final class ReferenceCounts {
         // The layout of tag storage never changes, so the state at boot shows it.
         Machine m = Machine.boot(bounds);
         for (Pfn page : pages) {
-            boolean hasStorageBlock = m.managed() && m.taggable(page);
+            boolean hasStorageBlock = m.hasDynamicTagStorage() && m.taggable(page);
             storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NO_BLOCK;
             Pfn blockContainingFrame = m.blockAround(page);
             blockStarts.set(page.index(), Objects.equals(page, blockContainingFrame));
         }
-        framesWithDynamicStorage = m.managed() ? pages : List.of();
+        framesWithDynamicStorage = m.hasDynamicTagStorage() ? pages : List.of();
     }
 
     int refcount(int page) {
