@@ -14,12 +14,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Keeps the VMs in which one {@link Runner} runs its test programs, and remembers what the latest snapshot holds.
  *
- * <p>Each program begins with a <i>setup</i>, which holds its settings. Some settings, such as the number of CPUs, are
- * fixed at boot, so different programs may need different VMs. The <i>current</i> VM is the VM that suits the latest
- * program. It is booted when it is first used.
+ * <p>Each program begins with a <i>setup</i> call, which configures the guest. One part of it, the <i>boot setup</i>,
+ * cannot change after the boot: for example, the number of CPUs. So different programs may need different VMs. The
+ * <i>current</i> VM is the VM that suits the latest program. It is booted when it is first used.
  *
  * <p>A VM can go back to its initial state, right after the boot, and to one snapshot. A snapshot is taken either after
- * some programs have ended, or while a program is paused between two calls.
+ * some programs have ended, or while a program is paused between two calls. This class describes only the latest
+ * snapshot, which is in the VM that was current at that time. {@link #reset} forgets it.
  */
 final class BootedVms {
     /**
@@ -36,7 +37,7 @@ final class BootedVms {
     /** The errors of our init process in the guest that belong to no test program. Also shared with the runner. */
     private final Set<ExecutorError> errorsBetweenPrograms;
 
-    /** The VMs by the settings that they were booted with. The least recently used VM comes first. */
+    /** The VMs by their boot setup. The least recently used VM comes first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
     /** The setup of the latest program, which selects the current VM. */
@@ -71,34 +72,34 @@ final class BootedVms {
 
     /** Returns the current VM, and boots it if necessary. */
     Vm current() {
-        Call settings = Runner.bootSettings(currentSetup);
+        Call bootSetup = Runner.bootSettings(currentSetup);
         // Removing the VM and putting it back makes it the most recently used.
-        Vm vm = vms.remove(settings);
+        Vm vm = vms.remove(bootSetup);
         if (vm == null) {
-            vm = boot(settings);
+            vm = boot(bootSetup);
         }
-        vms.put(settings, vm);
+        vms.put(bootSetup, vm);
         return vm;
     }
 
     /** Boots a VM. If there are too many, releases the least recently used one first. */
-    private Vm boot(Call settings) {
+    private Vm boot(Call bootSetup) {
         if (vms.size() == MAX_VMS) {
             Map.Entry<Call, Vm> oldest = vms.entrySet().iterator().next();
             image.release(oldest.getKey(), oldest.getValue());
             vms.remove(oldest.getKey());
         }
-        Vm vm = image.boot(settings);
+        Vm vm = image.boot(bootSetup);
         coverage.or(vm.bootTrace().coverage());
-        // The symbols are read from a running guest, so a crash at boot has to do without them.
-        Symbols noSymbols = new Symbols("");
-        Failure failure = Crashes.find(vm.bootTrace(), Failure.NO_CALL, noSymbols::stack);
+        // The symbols are read from a running guest, so a stack from a crash at boot cannot show function names.
+        Symbols emptySymbolTable = new Symbols("");
+        Failure failure = Crashes.find(vm.bootTrace(), Failure.NO_CALL, emptySymbolTable::stack);
         if (failure != null) {
             vm.close();
             throw new Runner.Crash(failure, vm.bootTrace().executorErrors());
         }
-        // The errors of a boot with the default settings are reported by Runner.bootErrors() instead.
-        if (!settings.equals(Runner.DEFAULT_SETUP)) {
+        // The errors of a boot with the default setup are reported by Runner.bootErrors() instead.
+        if (!bootSetup.equals(Runner.DEFAULT_SETUP)) {
             errorsBetweenPrograms.addAll(vm.bootTrace().executorErrors());
         }
         return vm;

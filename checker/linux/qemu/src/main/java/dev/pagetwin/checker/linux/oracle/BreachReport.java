@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Writes the report of a breach: a kernel's violation of an {@link MmuRule}, such as break-before-make.
@@ -64,7 +65,7 @@ public final class BreachReport {
 
     private final Breach breach;
 
-    /** Gives the call, the kernel stack and the CPU's properties for an event. */
+    /** Tells where an event has happened: in which call, with which kernel stack, and on what kind of CPU. */
     private final Function<MmuEvent, MmuTrace.Origin> origins;
 
     private final Symbols symbols;
@@ -95,23 +96,28 @@ public final class BreachReport {
         return EVENT.matcher(detail).results().map(Event::of).toList();
     }
 
-    /** Returns the number of the test program's call that has completed the breach. */
+    /**
+     * Returns the number of the test program's call that the failure names. Many breaches take two events, such as a
+     * store in call 2 and the reuse of its frame in call 5. Then the later call is blamed.
+     */
     private int callToBlame() {
         int storeCall = origins.apply(breach.store()).call();
-        MmuEvent otherEvent = breach.other(); // such as the reuse of the frame
+        MmuEvent otherEvent = breach.other();
         if (otherEvent == null) {
             return storeCall;
         }
         int otherCall = origins.apply(otherEvent).call();
-        // The later call counts. If an event lies outside the program's calls, the two cannot be ordered.
-        boolean canOrder = otherCall != Failure.NO_CALL && storeCall != Failure.NO_CALL;
-        return canOrder ? Math.max(otherCall, storeCall) : otherCall;
+        if (storeCall == Failure.NO_CALL || otherCall == Failure.NO_CALL) {
+            // An event lies outside the program's calls, so the numbers do not tell which event is later.
+            return otherCall;
+        }
+        return Math.max(otherCall, storeCall);
     }
 
     /** Returns the one-line message of the failure. */
     private String message() {
         Descriptor oldEntry = breach.store().was();
-        String staleClause = oldEntry != null && oldEntry.table()
+        String staleClause = pointsToTable(oldEntry)
                 ? "a walk cache may hold the old table"
                 : "a TLB may hold the old translation";
         return switch (breach.rule()) {
@@ -131,6 +137,11 @@ public final class BreachReport {
             case TAGS_BEFORE_MAPPING -> "a tagged page is mapped before its tags are written";
             case BARRIER_AFTER_TAGS -> "a tagged page is mapped with no barrier after its tags";
         };
+    }
+
+    /** Whether an entry points to a page table of the next level, rather than to a page or block. */
+    private static boolean pointsToTable(@Nullable Descriptor entry) {
+        return entry != null && entry.table();
     }
 
     /** Returns the text of the report: the numbered events, each with its stack. */

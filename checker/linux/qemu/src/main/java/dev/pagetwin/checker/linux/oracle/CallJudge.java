@@ -45,8 +45,8 @@ final class CallJudge {
     private final boolean checksPageTables;
     private final AbandonReasons abandonReasons;
 
-    /** The cached judgement of each paused trace. */
-    private final Map<Trace, Prefix> prefixes;
+    /** A cache: for each paused trace that has passed, the judgement of its steps. */
+    private final Map<Trace, Prefix> prefixByPausedTrace;
 
     private final Map<String, Long> checksMade = new HashMap<>();
 
@@ -59,31 +59,32 @@ final class CallJudge {
      * @param steps the number of these steps
      * @param calls the number of calls in them
      * @param oracle the specification's state after them
-     * @param nextRead tells which invariants a read in the next step tests; null if the PTEs or the VMAs are not known
+     * @param pagesBeforeNextStep the PTEs and VMAs that these steps have left; null if either are not known. They tell
+     *     which invariant the next step tests if it reads a page: {@code NoLostTags}, say, for a swapped page's tags
      */
     record Prefix(
             int steps,
             int calls,
             SyscallOracle oracle,
-            @Nullable ReadInvariants nextRead) {}
+            @Nullable ReadInvariants pagesBeforeNextStep) {}
 
-    /** @param prefixes the cached judgements of paused traces. If this trace is paused and passes, it is added */
-    CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, boolean checksPageTables) {
+    /** @param cache the judgements of paused traces. If this trace is paused and passes, it is added */
+    CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> cache, boolean checksPageTables) {
         this.checksPageTables = checksPageTables;
         this.program = program;
         this.trace = trace;
         this.pageSize = pageSize;
-        this.prefixes = prefixes;
+        this.prefixByPausedTrace = cache;
         this.abandonReasons = new AbandonReasons(program, trace);
         // If this trace continues a paused trace with the same setup, start from the cached judgement of the paused
         // trace.
         Trace earlier = trace.beforePause();
-        Prefix cached = earlier == null ? null : prefixes.get(earlier);
+        Prefix cached = earlier == null ? null : cache.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
             this.passed = cached;
         } else {
-            this.passed = new Prefix(
-                    /* steps= */ 0, /* calls= */ 0, SyscallOracle.initial(program.setup()), /* nextRead= */ null);
+            SyscallOracle initial = SyscallOracle.initial(program.setup());
+            this.passed = new Prefix(/* steps= */ 0, /* calls= */ 0, initial, /* pagesBeforeNextStep= */ null);
         }
     }
 
@@ -113,7 +114,7 @@ final class CallJudge {
             return abandoned(executorError);
         }
         if (trace.end() == Trace.End.PAUSED) {
-            prefixes.put(trace, passed);
+            prefixByPausedTrace.put(trace, passed);
         }
         return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), /* whyAbandoned= */ null);
     }
@@ -125,8 +126,9 @@ final class CallJudge {
             return abandoned(failedFork);
         }
         List<Observation> observations = new ArrayList<>();
+        int callNumber = nextCallNumber();
         for (Call call : step.calls()) {
-            Trace.Completion completion = trace.completion(nextCallNumber() + observations.size());
+            Trace.Completion completion = trace.completion(callNumber);
             if (completion == null) {
                 return outcomeOfMissingResult();
             }
@@ -137,6 +139,7 @@ final class CallJudge {
                 return abandoned("the executor could not prepare " + call.type().text());
             }
             observations.add(completion.seen());
+            callNumber++;
         }
         try {
             SyscallOracle oracleAfterStep = passed.oracle().after(step, observations);
@@ -156,7 +159,7 @@ final class CallJudge {
     private @Nullable Failure checkPages(Step step, Memory memory) {
         long[] ptes = ptesAfterStep();
         if (ptes != null) {
-            PageTables tables = new PageTables(ptes, memory, step.first().mm(), pageSize);
+            PageTables tables = new PageTables(ptes, memory, reportingProcess(step), pageSize);
             Failure failure = tables.check(nextCallNumber(), this::countCheck);
             if (failure != null) {
                 return failure;
@@ -169,36 +172,43 @@ final class CallJudge {
     private void markPassed(Step step, SyscallOracle oracle) {
         long[] ptes = ptesAfterStep();
         // The setting UNCHECKED allows calls that the specification does not define, so the VMAs are not known.
-        ReadInvariants nextRead = ptes == null || program.setup().has(Arg.UNCHECKED)
+        ReadInvariants pages = ptes == null || program.setup().has(Arg.UNCHECKED)
                 ? null
-                : new ReadInvariants(ptes, oracle.memory(), step.first().mm(), pageSize);
-        passed = new Prefix(passed.steps() + 1, passed.calls() + step.calls().size(), oracle, nextRead);
+                : new ReadInvariants(ptes, oracle.memory(), reportingProcess(step), pageSize);
+        passed = new Prefix(passed.steps() + 1, passed.calls() + step.calls().size(), oracle, pages);
+    }
+
+    /** The number of the process whose PTEs the trace has after a step. That process makes the step's first call. */
+    private static int reportingProcess(Step step) {
+        return step.first().mm();
     }
 
     /**
-     * The raw PTEs after the step that is being judged, of the process that has made its first call. Null if they are
-     * not to be checked, or were not reported.
+     * The raw PTEs of the {@link #reportingProcess}, after the step that is being judged. Null if they are not to be
+     * checked, or were not reported.
      */
     private long @Nullable [] ptesAfterStep() {
         return checksPageTables ? trace.pageTables(nextCallNumber()) : null;
     }
 
-    /** The number of the first call that has not passed yet, from 1. */
+    /** The number of the first call of the step that is being judged. Calls count from 1. */
     private int nextCallNumber() {
         return passed.calls() + 1;
     }
 
     /** For the statistics: if the step reads pages, counts the invariants that it has tested. */
     private void countInvariantsTestedBy(Step step) {
-        ReadInvariants read = passed.nextRead();
-        if (read != null) {
-            read.countInvariantsTestedBy(step.first(), this::countCheck);
+        ReadInvariants pages = passed.pagesBeforeNextStep();
+        if (pages != null) {
+            pages.countInvariantsTestedBy(step.first(), this::countCheck);
         }
     }
 
-    /** Counts one check of an invariant. Calls before the last pause are left out, since they were counted already. */
+    /** Counts one check of an invariant. */
     private void countCheck(String invariant) {
-        if (nextCallNumber() >= trace.firstCall()) {
+        // Without a cached judgement, the steps before the pause are judged again. They must not count twice.
+        boolean isAfterLastPause = nextCallNumber() >= trace.firstCall();
+        if (isAfterLastPause) {
             checksMade.merge(invariant, 1L, Long::sum);
         }
     }
@@ -208,9 +218,9 @@ final class CallJudge {
         // violation.call() is the index of the call within the step.
         Call call = step.calls().get(violation.call());
         int number = nextCallNumber() + violation.call();
-        String shortage = abandonReasons.forWrongResult(call, violation.mismatch());
-        if (shortage != null) {
-            return abandoned(shortage);
+        String innocentExplanation = abandonReasons.forWrongResult(call, violation.mismatch());
+        if (innocentExplanation != null) {
+            return abandoned(innocentExplanation);
         }
         // Some calls exist only to test a "promise", which is one documented guarantee of the kernel.
         Promise promise = Promise.testedBy(call);
@@ -219,9 +229,9 @@ final class CallJudge {
             return failed(Failure.ofWrongValue(
                     Failure.Kind.BROKEN_PROMISE, promise.name(), number, message, violation.mismatch()));
         }
-        ReadInvariants read = passed.nextRead();
+        ReadInvariants pages = passed.pagesBeforeNextStep();
         // For a wrong read, the remark tells the state of the PTE before the read.
-        String remark = read == null ? "" : read.remarkOnWrongRead(step.first(), violation.mismatch());
+        String remark = pages == null ? "" : pages.remarkOnWrongRead(step.first(), violation.mismatch());
         // Each Violation.Kind has a Failure.Kind of the same name.
         Failure.Kind kind = Failure.Kind.valueOf(violation.mismatch().kind().name());
         String message = violation.getMessage() + remark;

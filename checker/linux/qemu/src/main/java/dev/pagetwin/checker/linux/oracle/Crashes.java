@@ -36,14 +36,21 @@ final class Crashes {
     private static final Pattern LOCK_CLASS = Pattern.compile("\\p{XDigit}{16} \\((\\S+)\\)\\{[-+.?]+}");
 
     /** The first line of a report. Group 1 is that line without its timestamp. */
-    private static final Pattern REPORT = Pattern.compile(
+    private static final Pattern HEADLINE = Pattern.compile(
             "^(?:\\[[^]]*] ?)*" // The timestamp, and any other prefix in brackets.
-                    + "((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic"
-                    + "|UBSAN:|pagealloc: "
+                    + "((?:WARNING:|BUG[: ]|kernel BUG"
+                    + "|Unable to handle (?!swap)" // An oops, but not swapon's "Unable to handle swap header version".
+                    + "|Internal error|Kernel panic|UBSAN:"
+                    + "|pagealloc: " // Page poisoning has found a write to a free page.
                     + "|\\w+: (?:Bad|Unused) swap" // A function's complaint about a swap entry.
                     + "|\\S+:\\d+: bad p[mu4g]d" // A corrupt entry at an upper level of the page tables.
                     + "|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
+
+    /** The headline of a WARN. Unlike lockdep's "WARNING:", it has a function and offset, as in unuse_pte+0x1c. */
+    private static final String WARN_HEADLINE = "WARNING:.*\\+0x.*|.*because: VM_WARN.*";
+
+    private static final String BUG_OR_OOPS_HEADLINE = "(kernel BUG|page dumped|Unable to handle|Internal error).*";
 
     /** A stack frame, such as {@code unuse_pte.isra.0+0x1c}. Group 1 is the function, without the compiler's suffix. */
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
@@ -55,8 +62,18 @@ final class Crashes {
     private static final Pattern SYSCALL_ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
 
     /**
-     * The output of {@code dump_stack()}. Group 1 is the line before it, which mostly gives the reason. Group 2 is the
-     * function that called it.
+     * The output of {@code dump_stack()}. For example, shortened:
+     *
+     * <pre>
+     * cannot split this folio          (group 1: the line before the dump, which mostly gives the reason)
+     * CPU: 0 PID: 57 Comm: init
+     * Call trace:
+     *  show_stack+0x18
+     *  dump_stack_lvl+0x60
+     *  dump_stack+0x18
+     *  split_folio+0x1c                (group 2: the function that has called dump_stack)
+     *  shrink_folio_list+0x2f0
+     * </pre>
      */
     private static final Pattern STACK_DUMP = Pattern.compile(
             "^(.*\n)?"
@@ -105,27 +122,44 @@ final class Crashes {
      * include earlier output.
      */
     static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
-        Matcher report = REPORT.matcher(console);
-        if (report.find()) {
-            return parseReport(String.valueOf(report.group(1)), console.substring(report.start()), call);
+        Matcher headline = HEADLINE.matcher(console);
+        if (headline.find()) {
+            return parseReport(String.valueOf(headline.group(1)), console.substring(headline.start()), call);
         }
         return trace.end() == Trace.End.STALLED ? stall(trace, call, symbolize) : stackDump(console, call);
     }
 
-    /** Returns the failure for a report of the kernel. {@code text} is the console from its headline on. */
-    private static Failure parseReport(String headline, String text, int call) {
-        String message = headline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
-        Failure.Kind kind = kind(message);
-        String locks = lockClasses(text);
-        boolean isLockdepReport = kind == Failure.Kind.REPORT && message.startsWith("WARNING:") && !locks.isEmpty();
-        String detail = text.lines()
+    /** Returns the failure for a report of the kernel. {@code report} is the console from its headline on. */
+    private static Failure parseReport(String rawHeadline, String report, int call) {
+        String headline = rawHeadline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
+        if (headline.matches(WARN_HEADLINE)) {
+            // The first function that a WARN prints is the function that warns.
+            String function = firstFunction(FUNCTION, report);
+            return crash(Failure.Kind.WARNING, function, call, headline, excerpt(report, MAX_LINES));
+        }
+        if (headline.matches(BUG_OR_OOPS_HEADLINE)) {
+            Failure.Kind kind = headline.contains("BUG") ? Failure.Kind.BUG : Failure.Kind.OOPS;
+            return crash(kind, firstFunction(PC, report), call, headline, excerpt(report, MAX_LINES));
+        }
+        // Any other report is named after the constant part of its headline. Lockdep's headline is the same for many
+        // bugs, so the locks are added.
+        String subject = Headlines.subject(headline);
+        String locks = lockClasses(report);
+        boolean isFromLockdep = headline.startsWith("WARNING:") && !locks.isEmpty();
+        if (isFromLockdep) {
+            String detail = excerpt(report, MAX_LOCKDEP_LINES);
+            return crash(Failure.Kind.REPORT, subject + " at " + locks, call, headline, detail);
+        }
+        return crash(Failure.Kind.REPORT, subject, call, headline, excerpt(report, MAX_LINES));
+    }
+
+    /** Returns the lines of a report that help to find the bug. */
+    private static String excerpt(String report, int maxLines) {
+        return report.lines()
                 .takeWhile(line -> !line.contains("[ end trace"))
                 .filter(line -> !MACHINE_STATE.matcher(line).matches())
-                .limit(isLockdepReport ? MAX_LOCKDEP_LINES : MAX_LINES)
+                .limit(maxLines)
                 .collect(Collectors.joining("\n"));
-
-        String subject = subject(kind, message, text) + (isLockdepReport ? " at " + locks : "");
-        return crash(kind, subject, call, message, detail);
     }
 
     private static Failure crash(Failure.Kind kind, String subject, int call, String message, String detail) {
@@ -148,26 +182,24 @@ final class Crashes {
                 .collect(Collectors.joining(" and "));
     }
 
-    /**
-     * Returns the failure for a stall. If the call spins, {@code trace.stalledStack()} is a sample of its stack. If the
-     * call sleeps, {@code trace.text()} has the stack of the sleeping task.
-     */
+    /** Returns the failure for a call that spins or sleeps forever. */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stalledStack().length > 0;
-        // /proc/PID/stack puts "[<0>]" before each frame.
-        String stack =
-                spins ? symbolize.apply(trace.stalledStack()) : trace.allText().replace("[<0>]", "");
-        String message = spins
-                ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
-                : "a call sleeps forever";
-        // A spinning call is named after its system call, since its innermost function differs from sample to sample.
-        String subject = firstFunction(spins ? SYSCALL_ENTRY : FUNCTION, stack);
-        return crash(Failure.Kind.STALL, subject, call, message, stack);
+        if (spins) {
+            String stack = symbolize.apply(trace.stalledStack());
+            String message = "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions";
+            // The subject is the system call, since the innermost function depends on when the stack was sampled.
+            return crash(Failure.Kind.STALL, firstFunction(SYSCALL_ENTRY, stack), call, message, stack);
+        }
+        // The guest has sent /proc/PID/stack of the sleeping task, which has "[<0>]" before each frame.
+        String stack = trace.allText().replace("[<0>]", "");
+        return crash(Failure.Kind.STALL, firstFunction(FUNCTION, stack), call, "a call sleeps forever", stack);
     }
 
     /** Returns the first stack dump that no program has provoked, or null. */
     private static @Nullable Failure stackDump(String console, int call) {
-        for (Matcher dump = STACK_DUMP.matcher(console); dump.find(); ) {
+        Matcher dump = STACK_DUMP.matcher(console);
+        while (dump.find()) {
             String reasonAndCaller = dump.group(1) + dump.group(2);
             if (!PROVOKED.matcher(reasonAndCaller).find()) {
                 String subject = String.valueOf(dump.group(2));
@@ -175,30 +207,6 @@ final class Crashes {
             }
         }
         return null;
-    }
-
-    /** Classifies a report by its headline. */
-    private static Failure.Kind kind(String line) {
-        // The headline of a WARN names a function with its offset, whereas the headline of a lockdep warning does not.
-        if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
-            return Failure.Kind.WARNING;
-        }
-        if (line.matches("(kernel BUG|page dumped|Unable to handle|Internal error).*")) {
-            return line.contains("BUG") ? Failure.Kind.BUG : Failure.Kind.OOPS;
-        }
-        return Failure.Kind.REPORT;
-    }
-
-    /**
-     * Returns the function that a WARN, BUG or oops names. For any other report, returns the constant part of its
-     * headline.
-     */
-    private static String subject(Failure.Kind kind, String line, String text) {
-        if (kind != Failure.Kind.REPORT) {
-            // A WARN names its function first. For a BUG or an oops, the function is in the register dump.
-            return firstFunction(kind == Failure.Kind.WARNING ? FUNCTION : PC, text);
-        }
-        return Headlines.subject(line);
     }
 
     /** Group 1 of the pattern's first match in a text; empty if there is none. */

@@ -13,7 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>For example, a warning in the third call has the kind {@code WARNING}, the subject {@code unuse_pte} and the call
  * number 3. Kind and subject make up the {@linkplain #title title}, {@code WARNING in unuse_pte}, and identify the
- * failure across runs. The other components describe one occurrence, and only some kinds of failure use each.
+ * failure across runs. The call and the message describe one occurrence. The components from {@code detail} on are
+ * optional: a leak has an amount, a wrong value has a mismatch, and so on.
  *
  * @param subject what has failed, such as a function or a slab cache; see each {@link Kind}. Empty for a wrong value
  * @param call the number of the test program's call at which the failure showed, or {@link #NO_CALL}
@@ -191,7 +192,7 @@ public record Failure(
         return ofRule(Kind.BREACH, subject, call, message, detail, rule);
     }
 
-    /** A failure with just these components. {@code rule} may be empty. */
+    /** A failure that may name a broken rule or invariant. If it names none, {@code rule} is empty. */
     static Failure ofRule(Kind kind, String subject, int call, String message, String detail, String rule) {
         return new Failure(
                 kind,
@@ -207,8 +208,8 @@ public record Failure(
     }
 
     /**
-     * Parses the title of a failure, as a counterexample file stores it. This is the inverse of {@link #source()} and
-     * {@link #title()}. The result has only a kind, a subject and a rule.
+     * Reads a failure from a counterexample file, which stores its {@link #source()} and its {@link #title()}. For
+     * example, {@code CRASH} and "WARNING in unuse_pte". The result has only a kind, a subject and a rule.
      *
      * @throws IllegalArgumentException if no kind of this source has such a title
      */
@@ -239,12 +240,14 @@ public record Failure(
      * only the unreleased patch has it.
      */
     public boolean mayBeSecurityBug() {
-        boolean harmless = switch (kind) {
-            case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
-            // A page that is merely not reclaimed or not mlocked is harmless as well.
-            default -> PagingRules.isPagingFailure(this);
+        if (includesCrash()) {
+            return true;
+        }
+        return switch (kind) {
+            case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> false;
+            // A page that is merely not reclaimed or not mlocked is harmless as well. All other kinds may be harmful.
+            default -> !PagingRules.isPagingFailure(this);
         };
-        return includesCrash() || !harmless;
     }
 
     /**
@@ -257,10 +260,11 @@ public record Failure(
     }
 
     /**
-     * Whether the kernel has crashed, in a wide sense: it has printed a report such as a warning, stalled, or broken a
-     * TLB rule. This is also true if a crash came after a wrong value. In that case {@link #detail} holds the crash.
+     * Whether the kernel has crashed, or has broken a rule for page tables and TLBs. Any complaint on the console and
+     * any stall counts as a crash.
      */
     public boolean includesCrash() {
+        // A failure of another source, such as a wrong value, has a detail only if a crash came after it.
         return kind.source.hasKernelStack() || !detail.isEmpty();
     }
 
@@ -273,14 +277,16 @@ public record Failure(
 
     /** The title, the call and the message on one line. */
     public String text() {
+        String atCall = call > NO_CALL ? " at call " + call : "";
+        // The title and the message of a REPORT come from the same console line. If one of them starts with the other,
+        // only the longer is shown.
         if (kind == Kind.REPORT && message.startsWith(subject)) {
-            // For a REPORT, the title and the message both come from the kernel's console line. Here the message
-            // already starts with the title, so the title is not repeated.
-            return message + (call > NO_CALL ? ", at call " + call : "");
+            return atCall.isEmpty() ? message : message + "," + atCall;
         }
-        // If instead the title starts with the message, the message is not repeated.
-        boolean titleContainsMessage = kind == Kind.REPORT && subject.startsWith(message);
-        return title() + (call > NO_CALL ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
+        if (kind == Kind.REPORT && subject.startsWith(message)) {
+            return title() + atCall;
+        }
+        return title() + atCall + ": " + message;
     }
 
     /**
@@ -311,7 +317,10 @@ public record Failure(
 
     // Changed copies.
 
-    /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
+    /**
+     * Returns a copy for a crash that came while the leak check repeated the program. The copy has no call number,
+     * mismatch or race stacks, since no call of the first run is to blame.
+     */
     Failure withoutCallNumber() {
         return new Failure(
                 kind,

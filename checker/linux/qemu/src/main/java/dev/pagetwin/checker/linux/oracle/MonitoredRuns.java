@@ -59,7 +59,7 @@ final class MonitoredRuns {
     long runOnce(int delay, ProgramMonitor.Watcher watcher) {
         long limit = sliceJudge.instructionCount() + budget;
         output.setLength(0);
-        // The VM returns the trace in slices: execute() the first, and proceed() each further slice.
+        // The VM returns the trace in slices: the first from the start, and one from each continuation.
         Trace.Completion completion = judgeSlice(runner.vm().execute(delay), /* isLast= */ false, watcher);
         while (completion == null && hasPassedSoFar()) {
             if (sliceJudge.instructionCount() > limit) {

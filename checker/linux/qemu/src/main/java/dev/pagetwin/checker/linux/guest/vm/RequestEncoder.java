@@ -78,11 +78,12 @@ final class RequestEncoder {
 
     /**
      * Encodes {@link Request#HOOKS}. A hook is an action that the plugin takes when the kernel reaches a given
-     * instruction. The request is followed by the number of hooks, and then by two integers for each hook: its
-     * instruction and its kind of action.
+     * instruction. The request's argument is the number of the call that the hooks watch. The request is followed by
+     * the number of hooks, and then by two integers for each hook: the {@link Trace#instructionNumber}, and the action.
      */
     static byte[] hooks(Hooks hooks) {
-        byte[] request = request(Request.HOOKS, /* argument= */ hooks.call());
+        int watchedCall = hooks.call();
+        byte[] request = request(Request.HOOKS, watchedCall);
         int hookBytes = Integer.BYTES * (1 + 2 * hooks.points().size());
         ByteBuffer bytes = Protocol.buffer(new byte[request.length + hookBytes]);
         bytes.put(request).putInt(hooks.points().size());

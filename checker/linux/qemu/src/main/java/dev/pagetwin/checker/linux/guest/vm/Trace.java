@@ -48,7 +48,7 @@ public final class Trace {
         this.beforePause = beforePause;
         contents.continueFrom(beforePause.contents);
         instructionsBeforePause = contents.instructions;
-        // Calls 0 to n - 1 have completed, so the next call is n.
+        // Calls count from 0, which is the setup. So after 4 completions, the next call is call 4.
         firstCall = contents.completions.size();
         console = beforePause.console;
     }
@@ -89,7 +89,8 @@ public final class Trace {
 
     /**
      * The result of an {@code observe} call, which asks the kernel about a few pages. For each page, the array has the
-     * fields of {@code struct page_state}: pagemap, flags, count, resident, node and order. Null if there is no page.
+     * fields of {@code struct page_state}: pagemap, flags, count, resident, node and order. Null if the call has
+     * reported on no page.
      */
     public long @Nullable [] pageStates(int call) {
         return contents.pageStates.get(call);
@@ -112,8 +113,8 @@ public final class Trace {
 
     /**
      * Returns the number of instructions from the start of a call to its first interrupt, or {@link #NO_INTERRUPT}.
-     * Interrupts are recorded only if the program is profiled. The recording ends when a racing call begins, or when
-     * the call reports what it has read from a page.
+     * The plugin looks for that interrupt only in a profiled program, and only until the executor sends its next
+     * message, for example to announce a racing call.
      */
     public int firstInterruptDelay(int call) {
         return contents.firstInterrupts.getOrDefault(call, NO_INTERRUPT);
@@ -166,8 +167,8 @@ public final class Trace {
     }
 
     /**
-     * The instructions that the calls {@code first} to {@code last} ran. An instruction that an earlier call has run
-     * since the last pause may be left out.
+     * The instructions that the calls {@code first} to {@code last} ran. The plugin reports code only the first time
+     * that it runs since the last pause. So if calls 1 and 2 both run a function, it may be listed only for call 1.
      */
     public Code coverageOfCalls(int first, int last) {
         return contents.coverage.instructionsOfCalls(first, last);
@@ -283,12 +284,12 @@ public final class Trace {
     }
 
     /**
-     * A preemption point: a moment during a call at which a lock was dropped, or code of the patch under test ran. To
-     * test a race, pagetwin starts a second call, the <em>racing call</em>, at such a moment.
+     * A moment during a call at which it is worth starting a second call, the <em>racing call</em>, to test a race.
+     * There are two kinds of such moments: the kernel drops a lock, or it runs code of the patch under test.
      *
-     * @param delay the number of instructions from the start of the call to this point
-     * @param instruction the number of the patched instruction that ran here, or 0 if a lock was dropped
-     * @param context a hash of the innermost frames of the kernel stack
+     * @param delay how many instructions after the start of the call the moment comes
+     * @param instruction the {@link Trace#instructionNumber} of the patch's code, or 0 if a lock was dropped
+     * @param context tells how the kernel got here: a hash of the innermost frames of its stack
      */
     public record Point(int delay, int instruction, int context) {
         /** Whether code of the patch ran at this point. */
@@ -300,14 +301,16 @@ public final class Trace {
     /**
      * A call that has returned.
      *
-     * @param seen the call's result, and what it has read from memory
+     * <p>Usually the executor makes one system call, and reports its result. Anything else is a <em>detour</em>. For
+     * example, the kernel returns EINVAL, and the executor counts that as success. Then {@code seen} has the result 0,
+     * {@code detours} has {@link Detour#ERROR_IGNORED}, and {@code hiddenError} is -EINVAL.
+     *
+     * @param seen what the process has observed: the call's result, and what it has read from memory
      * @param start the guest's time in nanoseconds when the call began
      * @param end the guest's time in nanoseconds when the call returned
      * @param injected whether the kernel's fault injection ({@code fail-nth}) made something fail in this call
-     * @param detours the ways in which the executor deviated from making one plain system call, for example by retrying
-     *     or splitting it; usually empty
-     * @param hiddenError the first negative errno that the kernel returned and a detour has kept out of {@code seen}; 0
-     *     if there is none
+     * @param detours usually empty
+     * @param hiddenError the first negative errno that a detour has hidden; 0 if there is none
      */
     public record Completion(
             Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
@@ -327,9 +330,9 @@ public final class Trace {
             return type.text() + ": " + text + hidden;
         }
 
-        /** Whether another call began during this one. */
-        public boolean overlaps(Completion later) {
-            return start < later.start && later.start < end;
+        /** Whether the other call began after the start of this call, and before its end. */
+        public boolean overlaps(Completion other) {
+            return start < other.start && other.start < end;
         }
     }
 

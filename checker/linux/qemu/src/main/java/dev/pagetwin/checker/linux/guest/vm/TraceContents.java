@@ -66,12 +66,26 @@ final class TraceContents {
     final SortedMap<Integer, GuestState> states = new TreeMap<>();
 
     // Reports about the whole request.
+
+    /** The kernel instructions that ran. */
     final CoverageLog coverage = new CoverageLog();
+
+    /** The kernel's operations on page tables and TLBs. */
     final MmuTrace mmu = new MmuTrace();
+
+    /** The key is the index of a setting, such as a sysctl, that the executor has written at boot. */
     final SortedMap<Integer, Long> errnoByRefusedSetting = new TreeMap<>();
+
+    /** The records of the kernel log. */
     final SortedMap<Long, Hooks.Logged> logBySequenceNumber = new TreeMap<>();
+
+    /** The kernel stacks of calls at the moments when a racing call began. */
     final List<Hooks.InterruptedStack> interruptedStacks = new ArrayList<>();
+
+    /** The failures of the executor's own work. */
     final Set<ExecutorError> errors = new LinkedHashSet<>();
+
+    /** The number of instructions that the guest has run. */
     long instructions;
 
     /** How often the plugin could not read one of the {@link #states}, because the kernel was busy. */
@@ -112,27 +126,16 @@ final class TraceContents {
             case POINT -> addPreemptionPoint(call, payload);
             case INTERRUPT -> firstInterrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
-            // A setting is a write to a sysctl or the like at boot. In this message, "call" is the index of the
-            // setting.
+            // In this message, "call" is the index of the setting.
             case REFUSED_SETTING -> errnoByRefusedSetting.put(call, payload.getLong());
             case ERROR -> addError(payload);
-            case WORK -> instructions += payload.getLong();
+            case WORK -> addInstructionCount(payload);
             case PAGE_STATES -> pageStates.merge(call, longs(payload), TraceContents::concat);
-            case COST ->
-                costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong(), payload.getLong()));
-            case TEXT ->
-                texts.computeIfAbsent(call, unused -> new StringBuilder())
-                        .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
+            case COST -> addCost(call, payload);
+            case TEXT -> appendText(call, payload);
             case COVERAGE -> coverage.add(call, longs(payload));
             case EVENTS -> mmu.add(call, payload);
-            case STATE -> {
-                // An empty payload means that the kernel was busy, so the plugin has not read its state.
-                if (payload.hasRemaining()) {
-                    states.put(call, GuestState.decode(payload));
-                } else {
-                    skippedStates++;
-                }
-            }
+            case STATE -> addState(call, payload);
             case LOG -> addLogRecord(call, payload);
             case ENTRY -> addInterruptedStack(call, payload);
             case FAST_PATHS -> hasFastPaths = true;
@@ -187,11 +190,37 @@ final class TraceContents {
         points.add(new Point(instructionsSinceCallStart, instruction, stackHash));
     }
 
+    private void addInstructionCount(ByteBuffer payload) {
+        instructions += payload.getLong();
+    }
+
+    private void addCost(int call, ByteBuffer payload) {
+        long instructionsOfCall = payload.getLong();
+        long invalidations = payload.getLong();
+        long faults = payload.getLong();
+        long localInvalidations = payload.getLong();
+        costs.put(call, new Cost(instructionsOfCall, invalidations, faults, localInvalidations));
+    }
+
+    private void appendText(int call, ByteBuffer payload) {
+        StringBuilder text = texts.computeIfAbsent(call, unused -> new StringBuilder());
+        text.append(new String(payload.array(), StandardCharsets.ISO_8859_1));
+    }
+
+    private void addState(int call, ByteBuffer payload) {
+        // An empty payload means that the kernel was busy, so the plugin has not read its state.
+        if (payload.hasRemaining()) {
+            states.put(call, GuestState.decode(payload));
+        } else {
+            skippedStates++;
+        }
+    }
+
     /** Decodes the failure of an operation that the executor needed for its own work, such as a mount. */
     private void addError(ByteBuffer payload) {
         long result = payload.getLong();
-        String request = StandardCharsets.ISO_8859_1.decode(payload).toString();
-        errors.add(new ExecutorError(request.replaceAll(UNPRINTABLE, "?"), result));
+        String operation = StandardCharsets.ISO_8859_1.decode(payload).toString();
+        errors.add(new ExecutorError(operation.replaceAll(UNPRINTABLE, "?"), result));
     }
 
     private void addLogRecord(int call, ByteBuffer payload) {

@@ -15,14 +15,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>A test {@link Program} is a list of calls, such as mmap or a store, after a <em>setup</em> call that
  *       configures the guest. See {@link #run} and {@link #runTo}.
- *   <li>A <em>user's program</em> is an ordinary executable file. See {@link #execute} and {@link #proceed}.
+ *   <li>An <em>executable</em> is an ordinary Linux program that the user supplies. See {@link #execute} and
+ *       {@link #proceed}.
  * </ul>
  *
  * <p>Each request returns a {@link Trace} of what the guest has done. Not thread-safe. Every method may throw {@link
  * GuestException}.
  */
 public interface Vm extends AutoCloseable {
-    /** A kernel that can be booted. */
+    /**
+     * Boots the VMs of one kernel, and answers questions about that kernel. {@link VmConfig} starts a QEMU for each VM,
+     * and {@link VmPool} wraps another image to reuse its VMs. Only {@link #boot} must be implemented.
+     */
     interface Image {
         /** Boots a VM. Uses only those settings of the setup that are fixed at boot, such as the number of CPUs. */
         Vm boot(Call setup);
@@ -34,7 +38,10 @@ public interface Vm extends AutoCloseable {
             return vm.read("/proc/kallsyms").allText();
         }
 
-        /** Computes a value that depends only on this kernel. An image may cache one such value for each type. */
+        /**
+         * Returns a value that depends only on this kernel. An image may cache it, with the type as the key. By
+         * default, the value is computed each time.
+         */
         default <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
             return compute.get();
         }
@@ -65,10 +72,10 @@ public interface Vm extends AutoCloseable {
          * Returns an image of the same kernel whose VMs report the kernel's frames, swap slots and mappings (a
          * {@link GuestState}) after each call.
          *
-         * @param stockLayout supplies the layout of a distribution's kernel. It is called only if this image has no
-         *     layout of its own, and its result may be cached
+         * @param fallbackLayout supplies the {@link Layout} for a kernel that came without one, such as a
+         *     distribution's kernel. It is not called for other kernels
          */
-        default Image readingState(Supplier<Layout> stockLayout) {
+        default Image readingState(Supplier<Layout> fallbackLayout) {
             return this;
         }
 
@@ -124,24 +131,27 @@ public interface Vm extends AutoCloseable {
      * <p>A paused program can be saved and restored. To continue it, call this method or {@link #run} with any program
      * that has the same calls up to the pause. The new trace then also includes the results from before the pause.
      *
-     * <p>A <em>race</em> is a group of calls that run concurrently. The new program must have a race if and only if the
-     * paused program has one.
+     * <p>Calls that run concurrently form a <em>race</em>. A program cannot pause within a race. The executor is told
+     * at the start whether the program has any race. So either both programs must have one, or neither.
      *
-     * @param calls how many calls of the program have been made when it pauses; it cannot pause within a race
+     * @param callsBeforePause for example, 2 pauses the program after the setup and calls 1 and 2
      */
-    Trace runTo(Program program, int calls, boolean profile);
+    Trace runTo(Program program, int callsBeforePause, boolean profile);
 
     /** Adds a new executable file to the guest's root file system. A path that ends in "/" is a directory. */
     void write(String path, byte[] content);
 
-    /** Starts the user's program that {@link Protocol#COMMAND_FILE} names, after {@code delay} microseconds. */
+    /**
+     * Starts the executable that {@link Protocol#COMMAND_FILE} names, after {@code delay} microseconds. Then call
+     * {@link #proceed} until it has ended.
+     */
     Trace execute(int delay);
 
     /**
-     * Lets the user's program run for a few million more instructions. {@link Trace#allText()} is then its output.
+     * Lets the executable run for a few million more instructions. {@link Trace#allText()} is then its output.
      *
-     * <p>The end of the program is reported as the end of call number 0. The result of that call is the program's wait
-     * status, or negative if the program has run for longer than {@link Protocol#COMMAND_SECONDS}.
+     * <p>The executable has ended once {@code trace.completion(0)} is not null. The result in that completion is the
+     * wait status, or negative if the executable has run for longer than {@link Protocol#COMMAND_SECONDS}.
      */
     Trace proceed();
 

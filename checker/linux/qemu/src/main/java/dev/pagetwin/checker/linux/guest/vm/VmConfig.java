@@ -16,13 +16,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Describes one QEMU guest: the kernel, its memory and CPUs, its boot parameters, and what pagetwin's QEMU plugin
  * observes. {@link #boot} starts the guest. A guest has no network, no disk and no access to the host's files.
  *
- * <p>This record implements {@link Vm.Image}, the interface for anything that can boot a VM.
+ * <p>The methods come in three groups: changed copies, the methods of {@link Vm.Image}, which is the interface for
+ * anything that can boot a VM, and other queries.
  *
  * @param host the QEMU, the plugin and the sandbox that run the guest
- * @param image the kernel's file, which QEMU gets with {@code -kernel}
+ * @param image the file that QEMU gets with {@code -kernel}. Not to be confused with the interface {@link Vm.Image}
  * @param megabytes the memory of each of the two NUMA nodes
- * @param parameters further words for the kernel's command line. Two words are switches for the plugin instead:
- *     {@link #NO_MONITORS} and {@link #NO_FAST_PATHS}
+ * @param parameters further words for the kernel's command line. They may include {@link #NO_MONITORS} and
+ *     {@link #NO_FAST_PATHS}, which configure the plugin
  * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instructionNumber}
  * @param settings the values that the guest writes to sysfs, sysctl and similar files at boot, in this order. The boot
  *     goes on if the kernel refuses a value
@@ -44,8 +45,8 @@ public record VmConfig(
         implements Vm.Image {
     /**
      * A word in {@link #parameters} that stops the plugin from watching page tables, TLBs and the kernel's state. The
-     * kernel ignores the word. It is a kernel parameter because the commands that replay a failure repeat the kernel's
-     * parameters.
+     * kernel ignores the word. The command that we print to replay a failure includes the kernel's parameters, so the
+     * replay gets this word too.
      */
     public static final String NO_MONITORS = "pagetwin.nomonitors";
 
@@ -90,16 +91,19 @@ public record VmConfig(
                 /* footprints= */ false);
     }
 
+    // Changed copies.
+
     /** The same guest on another machine, which has its own copies of the files. */
     public VmConfig on(VmHost host, Path image, Path initramfs) {
         return new VmConfig(
                 host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout, footprints);
     }
 
-    /** Returns this guest with another initramfs, and {@code more} megabytes added to each node. */
-    public VmConfig enlarged(Path initramfs, int more) {
+    /** Returns this guest with another initramfs, and with more memory in each node. */
+    public VmConfig enlarged(Path initramfs, int extraMegabytes) {
+        int enlargedSize = megabytes + extraMegabytes;
         return new VmConfig(
-                host, image, initramfs, megabytes + more, cpus, parameters, changedCode, settings, layout, footprints);
+                host, image, initramfs, enlargedSize, cpus, parameters, changedCode, settings, layout, footprints);
     }
 
     public VmConfig withSettings(List<Setting> settings) {
@@ -128,20 +132,20 @@ public record VmConfig(
      */
     public VmConfig withGdb(Path socket) {
         String device = "socket,id=gdb,server=on,wait=off,path=" + QemuCommand.escape(socket);
-        VmHost listening = new VmHost(
+        VmHost hostWithGdbSocket = new VmHost(
                 host.sandbox().writing(Directories.parent(socket)),
                 host.qemu(),
                 host.qemuVersion(),
                 host.plugin(),
                 List.of("-chardev", device, "-gdb", "chardev:gdb"),
                 host.versions());
-        return on(listening, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
+        return on(hostWithGdbSocket, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
     }
 
     /**
      * Returns this guest with the memory, CPUs and kernel parameters that a test program asks for.
      *
-     * @param setup the first line of the test program, which holds its settings
+     * @param setup the first line of the test program, which says what machine it needs
      */
     public VmConfig forSetup(Call setup) {
         RamSize ram = RAM_SIZES.get(setup.get(Arg.RAM));
@@ -158,6 +162,8 @@ public record VmConfig(
                 layout,
                 footprints);
     }
+
+    // The methods of Vm.Image.
 
     @Override
     public Vm boot(Call setup) {
@@ -214,9 +220,11 @@ public record VmConfig(
         if (qemu.isDeterministicOnTwoCpus()) {
             return null;
         }
-        // In this text, "they" are the runs on two CPUs, and "repeat" means that each run is the same.
+        // The user reads this as the reason why runs on two CPUs are unavailable.
         return "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
     }
+
+    // Other queries.
 
     /** The settings that the kernel has refused while this VM booted, each with the name of the errno. */
     public Map<Setting, String> refusedSettings(Vm vm) {

@@ -109,17 +109,26 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     @Override
     public void release(Call setup, Vm vm) {
+        if (resetForReuse(vm)) {
+            keep(setup, vm);
+        } else {
+            vm.close();
+        }
+    }
+
+    /** Resets a VM if it is worth keeping. Returns whether it is now ready for the next caller. */
+    private static boolean resetForReuse(Vm vm) {
         try {
             // Without snapshots a reset is a new boot, so keeping the VM would save nothing.
-            if (vm.whyNoSnapshots() == null) {
-                vm.reset();
-                keep(setup, vm);
-                return;
+            if (vm.whyNoSnapshots() != null) {
+                return false;
             }
-        } catch (GuestException ended) {
-            // The reset has failed, so the VM is closed below. The caller is done with it and need not be told.
+            vm.reset();
+            return true;
+        } catch (GuestException resetFailed) {
+            // The caller is done with this VM, and need not be told.
+            return false;
         }
-        vm.close();
     }
 
     private synchronized void keep(Call setup, Vm vm) {
@@ -129,9 +138,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     /** Returns the kernel's symbols. They are read only once, since that costs as much as a boot. */
     @Override
     public synchronized String symbols(Vm vm) {
-        String known = symbols == null ? image.symbols(vm) : symbols;
-        symbols = known;
-        return known;
+        if (symbols == null) {
+            symbols = image.symbols(vm);
+        }
+        return symbols;
     }
 
     @Override
@@ -159,10 +169,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public synchronized Vm.Image readingState(Supplier<Layout> stockLayout) {
+    public synchronized Vm.Image readingState(Supplier<Layout> fallbackLayout) {
         VmPool pool = stateReadingPool;
         if (pool == null) {
-            Vm.Image variant = image.readingState(stockLayout);
+            Vm.Image variant = image.readingState(fallbackLayout);
             // If the image needs no change, this pool's own VMs will do.
             if (variant == image) {
                 return this;
