@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * Every type of call, a system call or a memory access, that a test program can make. {@code pagetwin linux list calls}
  * says what each means.
  *
- * <p>For example, {@code LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA)} says three things:
+ * <p>For example, {@code LOAD("load va granule", Reads.LOAD, CallFlag.READS_MAPPED_DATA)} says three things:
  *
  * <ul>
  *   <li>The call's name is {@code load}, and its {@link Arg}s are {@code va} and {@code granule}. So a program may
