@@ -68,7 +68,7 @@ public enum LinuxRelease {
     private final String text;
     private final Set<String> lacking;
 
-    /** The names of the operations that {@link #lacking} mentions. They give {@link #takes} a fast path. */
+    /** The names of the operations that {@link #lacking} mentions. They make {@link #takes} faster. */
     private final Set<String> restrictedOperations;
 
     /** @param lacking the operations and argument values that the release lacks */
@@ -126,7 +126,7 @@ public enum LinuxRelease {
         boolean hasSlotCache = original.slotCache() && !lacking.contains("flush-slot");
         Profile releaseProfile = new Profile(
                 original.save(), hasSlotCache, original.device(), original.scrub(), original.claim(), original.cpu());
-        Set<String> disabled = new HashSet<>(preset.frozen()); // frozen: what the preset disables already
+        Set<String> disabled = new HashSet<>(preset.frozen());
         disabled.addAll(lacking);
         return new Preset(
                 preset.name() + "@" + text,

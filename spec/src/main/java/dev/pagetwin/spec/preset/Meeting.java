@@ -71,25 +71,26 @@ public final class Meeting {
     private static Predicate<UserPage> sign(String feature, List<String> features) {
         return switch (feature) {
             case "swap", "async-swap", "adi" -> page -> page.slot() != null;
-            case "tag-storage" -> UserPage::usesTagStorage;
-            case "contpte" -> UserPage::isInWholeBlock;
-            case "fork" -> UserPage::isForked;
-            case "mremap" -> UserPage::isMoved;
-            case "mprotect" -> UserPage::isProtected;
-            case "zap" -> UserPage::isZappedNext;
+            case "tag-storage" -> FeatureSigns::usesTagStorage;
+            case "contpte" -> FeatureSigns::isInWholeBlock;
+            case "fork" -> FeatureSigns::isForked;
+            case "mremap" -> FeatureSigns::isMoved;
+            case "mprotect" -> FeatureSigns::isProtected;
+            case "zap" -> FeatureSigns::isZappedNext;
             case "migration" -> page -> page.folioIs(folio -> folio.lock() == FolioLock.MIGRATION);
-            case "swapoff" -> UserPage::isInSwapoff;
+            case "swapoff" -> FeatureSigns::isInSwapoff;
 
             case "shmem" -> page -> page.offset() != null; // the page has an offset in the shmem file
-            case "split" -> UserPage::isIsolatedForSplit;
+            case "split" -> FeatureSigns::isIsolatedForSplit;
             case "thp" -> page -> page.space().leafOf(page.va()) != null; // a PMD maps the page
-            case "collapse" -> UserPage::isCollapsed;
-            case "zero-page" -> WITHOUT_FOLIO.containsAll(features) ? UserPage::mapsZeroPage : UserPage::usesZeroPage;
-            case "madv-free" -> UserPage::isFreedLazily;
-            case "ksm" -> UserPage::isMerged;
-            case "pin" -> UserPage::isPinned;
+            case "collapse" -> FeatureSigns::isCollapsed;
+            case "zero-page" ->
+                WITHOUT_FOLIO.containsAll(features) ? UserPage::mapsZeroPage : FeatureSigns::usesZeroPage;
+            case "madv-free" -> FeatureSigns::isFreedLazily;
+            case "ksm" -> FeatureSigns::isMerged;
+            case "pin" -> FeatureSigns::isPinned;
             case "mlock" -> page -> page.vmaIs(Vma::locked);
-            case "ptrace" -> UserPage::isTraced;
+            case "ptrace" -> FeatureSigns::isTraced;
             case "aging" -> page -> page.pte() instanceof Pte.Present entry && entry.age() != AccessFlag.YOUNG;
             default -> throw new IllegalArgumentException("no sign of the feature " + feature);
         };

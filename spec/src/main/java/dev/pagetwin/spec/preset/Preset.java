@@ -17,13 +17,13 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A named configuration of the model: its size, and the operations that are enabled. A <em>step</em> is an operation
- * with values for its arguments. An exhaustive search tries every enabled step in every state. With all operations,
- * even a tiny model has too many states for that, so each preset picks a few.
+ * A named configuration of the model: its size, and the operations that are enabled. An exhaustive search tries every
+ * enabled operation, with all values of its arguments, in every state. With all operations, even a tiny model has too
+ * many states for that, so each preset picks a few.
  *
  * <p>Operations are enabled by kernel <em>path</em>, the part of an operation's name before the dot: the path
- * {@code reclaim} has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values are
- * then disabled again. These are called <em>frozen</em>.
+ * {@code reclaim} has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values can
+ * then be disabled again.
  *
  * @param name such as {@code tiny-swap} for a hand-written preset, or {@code swap+fork} for a preset that is generated
  *     from the features swap and fork
@@ -67,9 +67,87 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
             .collect(Collectors.toUnmodifiableSet());
 
     /** A preset with only the {@link #CORE} paths. */
-    public Preset(String name, String theme, Bounds bounds, Set<String> frozen) {
-        this(name, theme, bounds, Set.of(), frozen);
+    public Preset(String name, String description, Bounds bounds, Set<String> disabled) {
+        this(name, description, bounds, Set.of(), disabled);
     }
+
+    // ---- what is enabled
+
+    /** Whether a kernel path is enabled; some of its operations may still be disabled. */
+    public boolean isOn(String path) {
+        return CORE.contains(path)
+                || paths.contains(path)
+                || (path.equals(STORAGE) && !bounds.regions().isEmpty());
+    }
+
+    /** Whether an operation is enabled; some values of its arguments may still be disabled. */
+    public boolean enables(OpKind kind) {
+        return !frozen.contains(kind.name()) && isOn(kind.path());
+    }
+
+    /** Whether an argument may have this value. */
+    public boolean enables(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
+        return frozen.isEmpty() || !frozen.contains(disabledEntry(kind, arg, value));
+    }
+
+    /** The names of the enabled operations. */
+    public List<String> operations() {
+        return Ops.KINDS.stream()
+                .filter(this::enables)
+                .filter(kind -> kind.args().stream().allMatch(arg -> hasEnabledValue(kind, arg)))
+                .map(OpKind::name)
+                .toList();
+    }
+
+    /** Whether the argument has any enabled value. If not, the whole operation is disabled in effect. */
+    private boolean hasEnabledValue(OpKind kind, OpKind.Arg arg) {
+        return arg.domain(bounds).stream().anyMatch(value -> enables(kind, arg, value));
+    }
+
+    /** The arguments of which some values are disabled, such as {@code mmap len}. */
+    public Set<String> restrictedArguments() {
+        Set<String> arguments = new HashSet<>();
+        for (String entry : frozen) {
+            int equals = entry.indexOf('=');
+            if (equals >= 0) {
+                arguments.add(entry.substring(0, equals));
+            }
+        }
+        return arguments;
+    }
+
+    /** Whether pages are written to swap: anonymous pages by the path reclaim, or shmem pages by the path pageout. */
+    public boolean swapsOut() {
+        boolean swapsAnonymousPages = !frozen.contains("reclaim.writeback");
+        return swapsAnonymousPages || (isOn("pageout") && !frozen.contains("pageout.writepage"));
+    }
+
+    /**
+     * Returns all steps that a search of this preset may try. There is one list for each operation in
+     * {@link Ops#KINDS}, with a step for every enabled combination of arguments. A disabled operation has an empty
+     * list.
+     */
+    public List<List<Op>> alphabet() {
+        List<List<Op>> kinds = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            kinds.add(enables(kind) ? kind.all(bounds, (arg, value) -> enables(kind, arg, value)) : List.of());
+        }
+        return kinds;
+    }
+
+    /**
+     * Simplifies a step to the form in which {@link #alphabet} lists it. That removes a race, in which another CPU
+     * accesses memory during the step. And if any allocation for saving tags is to fail, all of them now fail.
+     */
+    public static Op basicFormOf(Op step) {
+        Op withoutRace = Raced.withoutRace(step);
+        if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) { // some allocation is to fail
+            return save.withTagalloc(Op.Alloc.FAILS);
+        }
+        return withoutRace;
+    }
+
+    // ---- variants
 
     /** This preset with other bounds. */
     public Preset withBounds(Bounds value) {
@@ -90,13 +168,21 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /**
+     * Whether the CPU is still to be chosen. CPUs differ only for contpte, so this is true if the preset has contpte
+     * and its name has no CPU suffix.
+     */
+    public boolean runsOnAnyCpu() {
+        return hasContpte() && !name.contains("@" + bounds.profile().cpu().text());
+    }
+
+    /**
      * This preset without <em>races</em>. In a race another CPU accesses memory in the middle of a step. Trace files
      * write that as the step's argument {@code race=}.
      */
     public Preset withoutRaces() {
-        Set<String> disabled = new HashSet<>(frozen);
-        disabled.add(Raced.ARGUMENT);
-        return new Preset(name, theme, bounds, paths, disabled);
+        Set<String> alsoRaces = new HashSet<>(frozen);
+        alsoRaces.add(Raced.ARGUMENT);
+        return new Preset(name, theme, bounds, paths, alsoRaces);
     }
 
     /** Whether a search adds races to the steps. Races are modelled only for contpte. */
@@ -108,93 +194,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return bounds.cont() > 1; // the number of PTEs in a contpte block
     }
 
-    /**
-     * Whether the CPU is still to be chosen. CPUs differ only for contpte, so this is true if the preset has contpte
-     * and its name has no CPU suffix.
-     */
-    public boolean runsOnAnyCpu() {
-        return hasContpte() && !name.contains("@" + bounds.profile().cpu().text());
-    }
-
-    /**
-     * Returns the <em>alphabet</em>: all steps that a search of this preset may try. There is one list for each
-     * operation in {@link Ops#KINDS}, with every enabled combination of arguments. A disabled operation has an empty
-     * list.
-     */
-    public List<List<Op>> alphabet() {
-        List<List<Op>> kinds = new ArrayList<>();
-        for (OpKind kind : Ops.KINDS) {
-            kinds.add(enables(kind) ? kind.all(bounds, (arg, value) -> enables(kind, arg, value)) : List.of());
-        }
-        return kinds;
-    }
-
-    /** Whether an operation is enabled; some values of its arguments may still be disabled. */
-    public boolean enables(OpKind kind) {
-        return !frozen.contains(kind.name()) && isOn(kind.path());
-    }
-
-    /**
-     * Returns the member of an {@link #alphabet} that stands for this step. An alphabet lacks two details, which are
-     * therefore removed. First, it has no races. Second, when a step saves tags, either all its allocations succeed or
-     * all fail. So "only the second allocation fails" becomes "all fail" ({@link Op.Alloc#FAILS}).
-     */
-    public static Op basicFormOf(Op step) {
-        Op withoutRace = Raced.withoutRace(step);
-        if (withoutRace instanceof SavesTags save && save.tagalloc().injects()) { // some allocation is to fail
-            return save.withTagalloc(Op.Alloc.FAILS);
-        }
-        return withoutRace;
-    }
-
-    /** The arguments of which some values are disabled, such as {@code mmap len}. */
-    public Set<String> restrictedArguments() {
-        Set<String> arguments = new HashSet<>();
-        for (String entry : frozen) {
-            int equals = entry.indexOf('=');
-            if (equals >= 0) {
-                arguments.add(entry.substring(0, equals));
-            }
-        }
-        return arguments;
-    }
-
-    /** Whether an argument may have this value. */
-    public boolean enables(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
-        return frozen.isEmpty() || !frozen.contains(text(kind, arg, value));
-    }
-
-    /** Whether a kernel path is enabled; some of its operations may still be disabled. */
-    public boolean isOn(String path) {
-        return CORE.contains(path)
-                || paths.contains(path)
-                || (path.equals(STORAGE) && !bounds.regions().isEmpty());
-    }
-
-    /** Whether pages are written to swap: anonymous pages by the path reclaim, or shmem pages by the path pageout. */
-    public boolean swapsOut() {
-        boolean swapsAnonymousPages = !frozen.contains("reclaim.writeback");
-        return swapsAnonymousPages || (isOn("pageout") && !frozen.contains("pageout.writepage"));
-    }
-
-    /** Formats the value that {@code op} has for one argument as an entry of {@link #frozen}: {@code mmap len=2}. */
-    public static String text(OpKind kind, OpKind.Arg arg, Op op) {
-        return text(kind, arg, arg.of(op));
-    }
-
-    private static String text(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
-        return kind.name() + " " + arg.name() + "=" + text(value);
-    }
-
-    /**
-     * Formats an argument's value for {@link #frozen}: a boolean as yes or no, null as none, the rest in lower case.
-     */
-    static String text(@Nullable Object value) {
-        if (value instanceof Boolean b) {
-            return b ? "yes" : "no";
-        }
-        return Objects.toString(value, "none").toLowerCase(Locale.ROOT);
-    }
+    // ---- what the name says
 
     /** The part of the name before the first dash, such as {@code tiny}. The whole name if it has no dash. */
     public String family() {
@@ -219,14 +219,24 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return family().equals("tiny") || !features().isEmpty();
     }
 
-    /** The names of the enabled operations. */
-    public List<String> operations() {
-        return Ops.KINDS.stream()
-                .filter(this::enables)
-                // An operation is disabled in effect if one of its arguments has no enabled value.
-                .filter(kind -> kind.args().stream()
-                        .allMatch(arg -> arg.domain(bounds).stream().anyMatch(value -> enables(kind, arg, value))))
-                .map(OpKind::name)
-                .toList();
+    // ---- how a disabled argument value is written
+
+    /** Formats the value that {@code op} has for one argument as an entry of {@link #frozen}: {@code mmap len=2}. */
+    public static String text(OpKind kind, OpKind.Arg arg, Op op) {
+        return disabledEntry(kind, arg, arg.of(op));
+    }
+
+    private static String disabledEntry(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
+        return kind.name() + " " + arg.name() + "=" + text(value);
+    }
+
+    /**
+     * Formats an argument's value for {@link #frozen}: a boolean as yes or no, null as none, the rest in lower case.
+     */
+    static String text(@Nullable Object value) {
+        if (value instanceof Boolean b) {
+            return b ? "yes" : "no";
+        }
+        return Objects.toString(value, "none").toLowerCase(Locale.ROOT);
     }
 }

@@ -31,7 +31,7 @@ public final class Presets {
     private static final class ForRandomTests {
         static final List<Preset> PRESETS = Stream.of(
                         HAND_WRITTEN,
-                        Features.pairs(pair -> hasSubject(pair) || pair.contains("fork")),
+                        Features.pairs(pair -> hasReplaceableFeature(pair) || pair.contains("fork")),
                         Features.triples())
                 .flatMap(List::stream)
                 .toList();
@@ -46,13 +46,6 @@ public final class Presets {
      */
     public static List<Preset> forRandomTests() {
         return ForRandomTests.PRESETS;
-    }
-
-    /**
-     * Whether the list has a <em>subject</em>, a feature whose code a user can replace: swap, tag-storage or contpte.
-     */
-    private static boolean hasSubject(List<String> features) {
-        return !Collections.disjoint(features, Features.SUBJECTS);
     }
 
     /** The presets that are searched exhaustively by default: the families pairs, triples and tiny. */
@@ -83,24 +76,28 @@ public final class Presets {
     public static @Nullable Preset named(String name) {
         int suffixStart = name.lastIndexOf('@');
         if (suffixStart < 0) {
-            return withoutSuffix(TABLE.resolve(name)); // resolve replaces an old name with the current one
+            return namedWithoutSuffix(TABLE.resolve(name));
         }
         Preset unrestricted = named(name.substring(0, suffixStart));
         if (unrestricted == null) {
             return null;
         }
-        String suffix = name.substring(suffixStart + 1);
+        return restrict(unrestricted, name.substring(suffixStart + 1));
+    }
+
+    /** The preset restricted to the CPU or release that the suffix names, or null if that is impossible. */
+    private static @Nullable Preset restrict(Preset preset, String suffix) {
         Cpu cpu = Cpu.named(suffix);
         if (cpu != null) {
             // A CPU can be chosen only once, and only for a preset with contpte.
-            return unrestricted.runsOnAnyCpu() ? unrestricted.onlyOn(cpu) : null;
+            return preset.runsOnAnyCpu() ? preset.onlyOn(cpu) : null;
         }
         // The suffix is no CPU, so it must be a release. A preset can have only one release.
-        boolean hasRelease = unrestricted.name().contains("@linux");
-        return hasRelease ? null : LinuxRelease.restrict(unrestricted, suffix);
+        boolean hasRelease = preset.name().contains("@linux");
+        return hasRelease ? null : LinuxRelease.restrict(preset, suffix);
     }
 
-    private static @Nullable Preset withoutSuffix(String name) {
+    private static @Nullable Preset namedWithoutSuffix(String name) {
         List<String> features = Features.in(name);
         if (!features.isEmpty()) {
             if (Features.conflict(features) != null) {
@@ -111,7 +108,7 @@ public final class Presets {
             return widening == null ? generated : widening.enlarge(generated);
         }
         return HAND_WRITTEN.stream()
-                .filter(p -> p.name().equals(name))
+                .filter(preset -> preset.name().equals(name))
                 .findFirst()
                 .orElse(null);
     }
@@ -143,23 +140,26 @@ public final class Presets {
                 .toList();
     }
 
-    /**
-     * The members of a family, or an empty list for an unknown name. Unlike {@link #family}, this never takes the name
-     * to mean a single preset.
-     */
+    /** The members of a family, or an empty list if there is no such family. */
     public static List<Preset> members(String family) {
         return switch (family) {
             case "pairs" -> Features.pairs(pair -> true);
-            // Each pair joins a subject with shmem, or with a feature that changes PTEs, such as fork. A subject is
-            // always listed first in its pair.
-            case "core" ->
-                Features.pairs(pair ->
-                        hasSubject(pair) && (Features.PTE_CHANGES.contains(pair.get(1)) || pair.contains("shmem")));
+            case "core" -> Features.pairs(Presets::isCorePair);
             case "triples" -> Features.triples();
-            // The "twins" lines of presets.txt name the enlarged presets.
             case Widening.FAMILY -> TABLE.twins().stream().map(Presets::get).toList();
             default ->
-                HAND_WRITTEN.stream().filter(p -> p.family().equals(family)).toList();
+                HAND_WRITTEN.stream().filter(preset -> preset.family().equals(family)).toList();
         };
+    }
+
+    /** Whether the pair joins a replaceable feature with shmem, or with a feature that changes PTEs, such as fork. */
+    private static boolean isCorePair(List<String> pair) {
+        String second = pair.get(1); // a replaceable feature always comes first in its pair
+        return hasReplaceableFeature(pair) && (Features.PTE_CHANGES.contains(second) || pair.contains("shmem"));
+    }
+
+    /** Whether the list has a feature whose code a user can replace: swap, tag-storage or contpte. */
+    private static boolean hasReplaceableFeature(List<String> features) {
+        return !Collections.disjoint(features, Features.SUBJECTS);
     }
 }

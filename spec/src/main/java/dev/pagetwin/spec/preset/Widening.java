@@ -77,7 +77,7 @@ public enum Widening {
             return null;
         }
         Bounds wider = widen(original.bounds());
-        Set<String> disabled = new HashSet<>(original.frozen()); // frozen: what the original disables
+        Set<String> disabled = new HashSet<>(original.frozen());
         if (wider.vas() > original.bounds().vas()) { // the twin has gained a virtual page
             disabled.addAll(disabledAtSecondAddress(original));
         }
@@ -128,9 +128,9 @@ public enum Widening {
 
     private static boolean worksOnSecondPage(OpKind kind, Preset original) {
         // If mmap cannot make a tagged VMA, the second page needs mprotect to get one.
-        boolean onlyMprotectTags = original.frozen().contains("mmap mte=yes");
+        boolean needsMprotectForTags = original.frozen().contains("mmap mte=yes");
         return PATHS_OF_SECOND_PAGE.contains(kind.path())
-                || (onlyMprotectTags && kind.path().equals("mprotect"));
+                || (needsMprotectForTags && kind.path().equals("mprotect"));
     }
 
     /** Whether a state has reached the {@link #goal}. */

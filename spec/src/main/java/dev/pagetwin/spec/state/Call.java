@@ -97,8 +97,9 @@ public sealed interface Call
             this(from, len, to, size, /* next= */ null, /* back= */ false);
         }
 
-        public Moving at(Va value) { // this move, with value as the next PTE to move
-            return new Moving(from, len, to, size, value, back);
+        /** This move, with another PTE as the next to move. */
+        public Moving at(Va nextPte) {
+            return new Moving(from, len, to, size, nextPte, back);
         }
 
         /** The rollback of this move. */

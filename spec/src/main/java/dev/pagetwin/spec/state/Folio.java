@@ -136,11 +136,8 @@ public record Folio(
         return new Folio(order, lock, to, dirty, writeback, slot, lazyFree, /* ksm= */ true);
     }
 
-    /**
-     * For a migration: returns this folio, the destination, with the flags and swap slot of the source folio
-     * {@code other} ({@code folio_migrate_flags}).
-     */
-    public Folio inPlaceOf(Folio other) {
-        return new Folio(order, lock, to, other.dirty, writeback, other.slot, other.lazyFree, other.ksm);
+    /** This migration destination, with the flags and swap slot of its source ({@code folio_migrate_flags}). */
+    public Folio inPlaceOf(Folio source) {
+        return new Folio(order, lock, to, source.dirty, writeback, source.slot, source.lazyFree, source.ksm);
     }
 }

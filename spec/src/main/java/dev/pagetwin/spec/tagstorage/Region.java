@@ -69,12 +69,8 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
                 throw new InvalidRegion("ends at page " + end, "none above " + pages);
             }
             for (Region other : regions) {
-                // Compare the other region's data with this region's data, and its tag pages with all of this region.
-                // Its data is compared with this region's tag pages when the loops visit the pair in reverse order.
-                boolean dataIsApart = region.memStart + region.memPages <= other.memStart
-                        || other.memStart + other.memPages <= region.memStart;
-                boolean apart = dataIsApart && isOutside(region, other.tagStart, other.tagPages);
-                if (region != other && !apart) {
+                // The loops visit each pair in both orders, so this also finds the other's data on this one's tags.
+                if (region != other && (dataOverlaps(region, other) || tagPagesIntrudeOn(region, other))) {
                     throw new InvalidRegion("overlaps the one from page " + other.memStart + " on", "none that does");
                 }
                 if (region.ratio != other.ratio) {
@@ -85,12 +81,18 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         }
     }
 
-    /** Whether the range of {@code pages} pages from {@code first} avoids the region's data pages and tag pages. */
-    private static boolean isOutside(Region region, int first, int pages) {
-        int end = first + pages;
-        boolean avoidsData = end <= region.memStart || first >= region.memStart + region.memPages;
-        boolean avoidsTags = end <= region.tagStart || first >= region.tagStart + region.tagPages;
-        return avoidsData && avoidsTags;
+    private static boolean dataOverlaps(Region region, Region other) {
+        return rangesOverlap(region.memStart, region.memPages, other.memStart, other.memPages);
+    }
+
+    /** Whether the tag pages of {@code other} overlap the data pages or the tag pages of {@code region}. */
+    private static boolean tagPagesIntrudeOn(Region region, Region other) {
+        return rangesOverlap(other.tagStart, other.tagPages, region.memStart, region.memPages)
+                || rangesOverlap(other.tagStart, other.tagPages, region.tagStart, region.tagPages);
+    }
+
+    private static boolean rangesOverlap(int start, int pages, int otherStart, int otherPages) {
+        return start < otherStart + otherPages && otherStart < start + pages;
     }
 
     /** Whether the range of {@code pages} pages from {@code first} is non-empty and lies in the region's data pages. */

@@ -13,6 +13,7 @@ import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.shared.Folios;
 import dev.pagetwin.spec.op.shared.Mapping;
 import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.swap.SlotReads;
 import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.state.Call.SwappingIn;
 import dev.pagetwin.spec.state.Folio;
@@ -68,7 +69,7 @@ public final class LargeSwapIn {
             if (rejection != null) {
                 return rejection;
             }
-            if (bypass && !SwapIn.bypassesSwapCache(m, call.slot())) {
+            if (bypass && !SlotReads.bypassesSwapCache(m, call.slot())) {
                 return NO_BYPASS;
             }
             boolean tagged = m.mm(mm).vmas().at(call.va()).mte();
@@ -85,7 +86,7 @@ public final class LargeSwapIn {
                 if (belongsToShmem && !bypass) {
                     return FILE_BACKED;
                 }
-                Rejection rejection = SwapIn.canReadSlot(m, first.plus(i));
+                Rejection rejection = SlotReads.canReadSlot(m, first.plus(i));
                 if (rejection != null) {
                     return rejection;
                 }
@@ -125,7 +126,7 @@ public final class LargeSwapIn {
             SwappingIn call = m.call(mm, SwappingIn.class);
             int faultIndex = indexInFolio(call);
             boolean mte = m.mm(mm).vmas().at(call.va()).mte();
-            Machine read = SwapIn.read(m, firstSlot(call), page, order, mte, bypass);
+            Machine read = SlotReads.readIntoNewFolio(m, firstSlot(call), page, order, mte, bypass);
             return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page.plus(faultIndex), bypass)));
         }
     }

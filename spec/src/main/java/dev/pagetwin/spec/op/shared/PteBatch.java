@@ -44,15 +44,14 @@ public final class PteBatch {
         for (int i = from.index(); i <= last.index(); i++) {
             Va va = Va.of(i);
             Pte.Present entry = space.present(va);
-            // The page that this PTE must map to continue the batch.
-            Pfn page = first.page().plus(batch.size());
+            Pfn expectedPage = first.page().plus(batch.size());
             boolean matches = entry != null
                     && !space.pmdMapped(va)
-                    && page.index() < m.bounds().pages()
-                    && comparableBits(entry, write).equals(bitsOfFirst.withPage(page))
-                    && m.head(page).equals(m.head(first.page()))
+                    && expectedPage.index() < m.bounds().pages()
+                    && comparableBits(entry, write).equals(bitsOfFirst.withPage(expectedPage))
+                    && m.head(expectedPage).equals(m.head(first.page()))
                     && Objects.equals(space.vmas().get(va), space.vmas().get(from));
-            if (!matches || !wanted.test(page)) {
+            if (!matches || !wanted.test(expectedPage)) {
                 return batch;
             }
             batch.add(va);
@@ -74,18 +73,20 @@ public final class PteBatch {
     public static Machine gatherYoungAndDirty(Machine m, MmId mm, List<Va> batch) {
         boolean young = batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).age() == YOUNG);
         Machine out = withDirty(m, mm, batch, anyDirty(m, mm, batch));
-        for (Va va : batch) {
-            if (young) {
+        if (young) {
+            for (Va va : batch) {
                 out = AccessFlags.markYoung(out, mm, va);
             }
         }
         return out;
     }
 
+    /** Whether a PTE of the batch is dirty. */
     public static boolean anyDirty(Machine m, MmId mm, List<Va> batch) {
         return batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).dirty());
     }
 
+    /** Sets or clears the dirty bit of all PTEs of the batch. */
     public static Machine withDirty(Machine m, MmId mm, List<Va> batch, boolean dirty) {
         Machine out = m;
         for (Va va : batch) {

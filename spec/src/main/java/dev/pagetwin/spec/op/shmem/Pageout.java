@@ -72,7 +72,7 @@ public final class Pageout {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canUnmapPte(m, mm, va);
             if (rejection == null) {
-                rejection = isolated(m, m.mm(mm).presentAt(va).page());
+                rejection = requireIsolated(m, m.mm(mm).presentAt(va).page());
             }
             return rejection == null ? Guards.requireNoMlock(m, mm, va, /* len= */ 1) : rejection;
         }
@@ -105,7 +105,7 @@ public final class Pageout {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolatedAndUnmapped(m, page);
+            Rejection rejection = requireIsolatedAndUnmapped(m, page);
             if (rejection != null) {
                 return rejection;
             }
@@ -150,7 +150,7 @@ public final class Pageout {
     public record Drop(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolatedAndUnmapped(m, page);
+            Rejection rejection = requireIsolatedAndUnmapped(m, page);
             if (rejection != null) {
                 return rejection;
             }
@@ -174,7 +174,7 @@ public final class Pageout {
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return isolated(m, page);
+            return requireIsolated(m, page);
         }
 
         @Override
@@ -183,12 +183,12 @@ public final class Pageout {
         }
     }
 
-    private static @Nullable Rejection isolated(Machine m, Pfn page) {
+    private static @Nullable Rejection requireIsolated(Machine m, Pfn page) {
         return Guards.requireIsolatedBy(m, page, FolioLock.PAGEOUT);
     }
 
-    private static @Nullable Rejection isolatedAndUnmapped(Machine m, Pfn page) {
-        Rejection rejection = isolated(m, page);
+    private static @Nullable Rejection requireIsolatedAndUnmapped(Machine m, Pfn page) {
+        Rejection rejection = requireIsolated(m, page);
         if (rejection != null) {
             return rejection;
         }

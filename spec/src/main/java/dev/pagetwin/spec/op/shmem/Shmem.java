@@ -86,9 +86,9 @@ public final class Shmem {
             if (page == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            // blank() is a page with zero data and no tags. On SPARC (the option scrub), a zeroed page gets zero tags.
-            boolean scrub = m.bounds().profile().scrub();
-            Page zeroed = scrub ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
+            Page untagged = m.blank();
+            boolean zeroingAlsoSetsTags = m.bounds().profile().scrub(); // as on SPARC
+            Page zeroed = zeroingAlsoSetsTags ? untagged.withTags(m.zeroContent().tags()) : untagged;
             return Outcome.ok(m.withFolio(page, Folio.NEW)
                     .withPage(page, zeroed)
                     .withFile(m.file().with(off, new FileEntry.Resident(page))));

@@ -145,7 +145,7 @@ public final class LazyFree {
         if (folio.dirty() || folio.cached() || folio.locked()) {
             return false;
         }
-        if (folio.lazyFree()) {
+        if (folio.lazyFree()) { // reclaim may discard it already, so the advice changes nothing for the others
             return true;
         }
         Predicate<Pte> isCleanPteOfFolio = pte -> pte instanceof Pte.Present entry

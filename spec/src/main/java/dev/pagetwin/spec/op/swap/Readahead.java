@@ -15,12 +15,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Readahead(SlotId slot, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = SwapIn.canReadSlot(m, slot);
+        Rejection rejection = SlotReads.canReadSlot(m, slot);
         return rejection == null ? Guards.canAllocate(m, page, /* tagged= */ false) : rejection;
     }
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(SwapIn.read(m, slot, page, /* order= */ 0, /* tagged= */ false, /* bypass= */ false));
+        return Outcome.ok(
+                SlotReads.readIntoNewFolio(m, slot, page, /* order= */ 0, /* tagged= */ false, /* bypass= */ false));
     }
 }

@@ -24,7 +24,6 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -32,8 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code guard} returns null if a step can be taken in the immutable state {@code m}, or else the reason to reject it.
  * {@code step} returns the result and the next state.
  *
- * <p>An argument of type {@code Alloc} says which allocations of the step must fail, and {@code injects()} is true if
- * any must. If the step would allocate nothing, the guard rejects such a failure with {@code CANNOT_FAIL}.
+ * <p>An {@code Alloc} argument injects failures: {@code injects()} is true if an allocation of the step must fail. If
+ * the step would allocate nothing, the guard rejects that with {@code CANNOT_FAIL}. {@code ends = WORK} marks a
+ * step that may complete the reclaim of the folio.
  */
 public final class Reclaim {
     private Reclaim() {}
@@ -123,10 +123,8 @@ public final class Reclaim {
             if (rejection != null) {
                 return rejection;
             }
-            // On SPARC (the option scrub) every page has tags, but they are saved only if the PTE is tagged.
-            boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
-            // If swap_duplicate fails, the step ends before it saves any tags.
-            boolean saves = TagSaving.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
+            boolean dupFails = dup.injects(); // the step then ends before it saves any tags
+            boolean saves = SwapOutTags.areSavedByUnmapping(m, entry) && !dupFails;
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
 
@@ -141,7 +139,8 @@ public final class Reclaim {
             }
             SlotId slot = Folios.slot(m, page);
             Pte.Swap swapEntry = new Pte.Swap(slot, m.page(page).exclusive());
-            return Outcome.ok(Mapping.replace(TagSaving.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, swapEntry));
+            Machine saved = TagSaving.saveTags(m, SaveAt.UNMAP, page, slot); // only if the kernel saves at unmap
+            return Outcome.ok(Mapping.replace(saved, mm, va, swapEntry));
         }
     }
 
@@ -176,18 +175,17 @@ public final class Reclaim {
             if (Folios.swapCount(m, page) == 0) { // no swap entry needs the content
                 return Outcome.ok(Release.deleteFromSwapCache(Folios.unlock(m, page), page));
             }
-            List<Pfn> tagged = TagSaving.taggedPages(m, page);
-            if (tagalloc.failsAmong(tagged.size())) { // one allocation for each tagged page; nth() counts from 1
-                Machine undone = TagSaving.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
+            Pfn failedPage = SwapOutTags.firstPageThatFails(m, page, tagalloc);
+            if (failedPage != null) {
+                Machine undone = TagSaving.freeTagsSavedBefore(m, failedPage);
                 return Outcome.failed(Errno.ENOMEM, Folios.unlock(undone, page));
             }
-            boolean asynchronous = m.bounds().profile().device() == Device.ASYNC; // the write then ends in a later step
-            Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);
-            Machine out = m.withFolio(page, asynchronous ? written.withLock(FolioLock.NONE) : written);
-            for (Pfn subpage : m.pagesOf(page)) { // saveTags skips untagged pages, and tags that unmap has saved
-                out = TagSaving.saveTags(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
-            }
-            return Outcome.ok(out);
+            // A synchronous device finishes the write in this step, and the folio stays locked. With an asynchronous
+            // device the folio is unlocked, and stays under writeback until EndWriteback.
+            boolean asynchronous = m.bounds().profile().device() == Device.ASYNC;
+            Folio clean = m.folio(page).withDirty(false).withWriteback(asynchronous);
+            Machine submitted = m.withFolio(page, asynchronous ? clean.withLock(FolioLock.NONE) : clean);
+            return Outcome.ok(SwapOutTags.saveAtWriteback(submitted, page));
         }
     }
 

@@ -6,7 +6,6 @@ import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
-import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
@@ -14,13 +13,10 @@ import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.shared.Guards;
 import dev.pagetwin.spec.op.shared.Mapping;
 import dev.pagetwin.spec.op.shared.Release;
-import dev.pagetwin.spec.op.shared.TagStorageUse;
 import dev.pagetwin.spec.state.Call.SwappingIn;
-import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
@@ -36,8 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * reason to reject it. The helpers that return a {@code Rejection} do the same. {@code step} returns the result and the
  * next state.
  *
- * <p>A read may <em>bypass</em> the swap cache. The fault then <em>claims</em> the slot until the fault ends, so that
- * no other task reads or frees the slot. {@code m.users(slot)} is the slot's swap count.
+ * <p>{@code ends = CALL} and {@code ends = WORK} mark the steps that may end the fault.
  */
 public final class SwapIn {
     private SwapIn() {}
@@ -73,7 +68,8 @@ public final class SwapIn {
      * may bypass the swap cache if the device is synchronous, the swap count is 1, and the memory is private.
      *
      * @param page the frame to read into, or null if none can be allocated
-     * @param bypass whether the swap cache is skipped, which claims the slot
+     * @param bypass whether the swap cache is skipped. No other task may then read or free the slot until the fault
+     *     ends
      */
     @Operation(kernel = "swap_read_folio", ends = CALL, text = "{page} is read for {mm}")
     public record Read(MmId mm, @Nullable Pfn page, boolean bypass) implements Op {
@@ -84,12 +80,12 @@ public final class SwapIn {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Rejection unreadable = canReadSlot(m, call.slot());
+            Rejection unreadable = SlotReads.canReadSlot(m, call.slot());
             if (unreadable != null) {
                 return unreadable;
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
-            if (bypass && (!bypassesSwapCache(m, call.slot()) || vma.shared())) {
+            if (bypass && (!SlotReads.bypassesSwapCache(m, call.slot()) || vma.shared())) {
                 return NO_BYPASS;
             }
             return Guards.canAllocate(m, page, vma.mte());
@@ -102,7 +98,7 @@ public final class SwapIn {
                 return Outcome.failed(Errno.ENOMEM, m.withCall(mm, null));
             }
             boolean tagged = m.mm(mm).vmas().at(call.va()).mte();
-            Machine out = SwapIn.read(m, call.slot(), page, /* order= */ 0, tagged, bypass);
+            Machine out = SlotReads.readIntoNewFolio(m, call.slot(), page, /* order= */ 0, tagged, bypass);
             return Outcome.ok(out.withCall(mm, new SwappingIn(call.va(), call.slot(), page, bypass)));
         }
     }
@@ -136,17 +132,21 @@ public final class SwapIn {
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
-            boolean pageStillHasSlot = call.bypass() || Objects.equals(call.slot(), m.slotOf(page));
+            // After a bypass the page is in no swap cache, so no other task can have changed it.
+            boolean pageUnchanged = call.bypass() || Objects.equals(call.slot(), m.slotOf(page));
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Machine out = m.withCall(mm, null);
-            if (!pageStillHasSlot || entry == null || !entry.slot().equals(call.slot())) {
-                // Another task has changed the page or the PTE, so drop the fault's reference on the page. After a
-                // bypass, only the fault's claim may have kept the slot in use. If so, swapFree now frees the slot.
-                out = Release.put(out, page);
-                return Outcome.failed(Errno.EAGAIN, call.bypass() ? Release.swapFree(out, call.slot()) : out);
+            if (!pageUnchanged || entry == null || !entry.slot().equals(call.slot())) {
+                return Outcome.failed(Errno.EAGAIN, backOut(out, call)); // another task was faster
             }
             boolean exclusive = entry.exclusive() || call.bypass();
             return Outcome.ok(Mapping.restoreAndMap(out, mm, call.va(), page, call.slot(), exclusive));
+        }
+
+        /** Releases what a failed fault holds: its reference on the page and, after a bypass, the slot. */
+        private static Machine backOut(Machine m, SwappingIn call) {
+            Machine out = Release.put(m, call.held());
+            return call.bypass() ? Release.swapFree(out, call.slot()) : out; // frees the slot only if it is unused
         }
     }
 
@@ -161,7 +161,7 @@ public final class SwapIn {
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             // A retry is allowed only if the slot cannot be read.
-            boolean isReadable = canReadSlot(m, call.slot()) == null;
+            boolean isReadable = SlotReads.canReadSlot(m, call.slot()) == null;
             return isReadable ? SLOT_READABLE : null;
         }
 
@@ -171,43 +171,26 @@ public final class SwapIn {
         }
     }
 
-    static @Nullable Rejection inSwapFault(Machine m, MmId mm) {
+    private static @Nullable Rejection requireSwapFault(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }
         return m.mm(mm).call() instanceof SwappingIn ? null : NO_SUCH_CALL;
     }
 
-    /** Preconditions for reading the slot, in a fault or in readahead. */
-    public static @Nullable Rejection canReadSlot(Machine m, SlotId slot) {
-        if (m.users(slot) == 0) {
-            return SLOT_UNUSED;
-        }
-        if (m.cachedAt(slot) != null) {
-            return CACHED;
-        }
-        // claimed(): another fault is reading the slot, and bypasses the swap cache.
-        return m.claimed(slot) ? SLOT_CLAIMED : null;
-    }
-
-    /** Whether swap cache bypass is allowed: a synchronous device and a swap count of 1. */
-    public static boolean bypassesSwapCache(Machine m, SlotId slot) {
-        return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
-    }
-
     /** Requires a swap fault in progress that has no page yet. */
     public static @Nullable Rejection requireFaultWithoutPage(Machine m, MmId mm) {
-        Rejection rejection = inSwapFault(m, mm);
+        Rejection rejection = requireSwapFault(m, mm);
         if (rejection != null) {
             return rejection;
         }
         boolean hasPage = m.call(mm, SwappingIn.class).page() != null;
-        return hasPage ? CACHED : null;
+        return hasPage ? CACHED : null; // CACHED also stands for a page that bypassed the swap cache
     }
 
     /** Preconditions for mapping the page that the fault holds. */
     public static @Nullable Rejection canMap(Machine m, MmId mm) {
-        Rejection rejection = inSwapFault(m, mm);
+        Rejection rejection = requireSwapFault(m, mm);
         if (rejection != null) {
             return rejection;
         }
@@ -221,25 +204,5 @@ public final class SwapIn {
             return NOT_CACHED;
         }
         return m.folio(page).locked() ? FOLIO_LOCKED : null;
-    }
-
-    /**
-     * Reads consecutive slots, from {@code first} on, into a new folio that begins at the frame {@code page}. Unless
-     * {@code bypass} is set, the folio enters the swap cache. Its tags are restored later, when it is mapped.
-     *
-     * @param tagged whether the folio is for a VMA with memory tags
-     */
-    public static Machine read(Machine m, SlotId first, Pfn page, int order, boolean tagged, boolean bypass) {
-        Folio folio = Folio.of(order).withSlot(bypass ? null : first);
-        Machine out = TagStorageUse.allocateFolio(m, page, folio, tagged);
-        for (int i = 0; i < folio.pages(); i++) {
-            Slot slot = m.slot(first.plus(i));
-            out = out.withPage(page.plus(i), m.blank().withData(slot.data())); // blank: a newly allocated page
-            if (!bypass) {
-                // While a slot has a swap cache page, the model keeps the data only in that page.
-                out = out.withSlot(first.plus(i), slot.withData(0));
-            }
-        }
-        return out;
     }
 }

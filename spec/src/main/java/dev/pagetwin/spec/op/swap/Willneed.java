@@ -33,7 +33,7 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
         if (slot == null) {
             return NOT_SWAPPED;
         }
-        rejection = SwapIn.canReadSlot(m, slot);
+        rejection = SlotReads.canReadSlot(m, slot);
         return rejection == null ? Guards.canAllocate(m, page, /* tagged= */ false) : rejection;
     }
 
@@ -50,6 +50,7 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
     @Override
     public Outcome step(Machine m) {
         SlotId slot = Guards.guaranteed(slotAt(m, mm, va));
-        return Outcome.ok(SwapIn.read(m, slot, page, /* order= */ 0, /* tagged= */ false, /* bypass= */ false));
+        return Outcome.ok(
+                SlotReads.readIntoNewFolio(m, slot, page, /* order= */ 0, /* tagged= */ false, /* bypass= */ false));
     }
 }

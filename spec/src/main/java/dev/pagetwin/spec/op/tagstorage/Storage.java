@@ -25,9 +25,10 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps of a fault under dynamic tag storage. Hardware keeps the tags of a page in a fixed <em>block</em> of
- * memory, the page's tag storage. The kernel lends a block to ordinary data, and must <em>reserve</em> it before it can
- * hold tags. Until then a tagged PTE of the page is {@code PROT_NONE}, so an access faults. There are three cases:
+ * The steps of a fault under dynamic tag storage. Hardware keeps the tags of a page in a fixed <em>block</em> of RAM,
+ * the page's tag storage. While no page needs a block, the kernel lends it to ordinary data. Before a page can have
+ * tags, the kernel must <em>reserve</em> its block, which means taking it back. Until then a tagged PTE of the page is
+ * <em>waiting</em>: it is {@code PROT_NONE}, so an access faults. The fault goes one of three ways:
  *
  * <ul>
  *   <li>Normally {@link Reserve} begins, and one {@link Claim} follows for each block of the folio, once the block's
@@ -58,22 +59,22 @@ public final class Storage {
     public record Map(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.waitsForStorage(m, mm, va);
+            Rejection rejection = StorageFaults.requireFaultOnWaitingPte(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
-            Pte.Present target = Mprotect.withVmaAttributes(
-                    m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
+            Pte.Present target = newPte(m);
             // waitsForTags rejects the step while another task is initialising the page's tags.
             return m.hasStorage(target.page()) ? Mapping.waitsForTags(m, target) : NO_STORAGE;
         }
 
         @Override
         public Outcome step(Machine m) {
-            Pte.Present entry = m.mm(mm).presentAt(va);
-            Pte.Present target =
-                    Mprotect.withVmaAttributes(m, entry, m.mm(mm).vmas().at(va));
-            return Outcome.ok(Mapping.setPte(m, mm, va, target));
+            return Outcome.ok(Mapping.setPte(m, mm, va, newPte(m)));
+        }
+
+        private Pte.Present newPte(Machine m) {
+            return Mprotect.withVmaAttributes(m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
         }
     }
 
@@ -103,16 +104,16 @@ public final class Storage {
             if (m.hasStorage(entry.page())) {
                 return HAS_STORAGE;
             }
-            if (!m.pagesOf(entry.page()).stream().allMatch(m::taggable)) { // some frame can never have tags
+            if (!StorageFaults.folioCanHaveTags(m, entry.page())) {
                 return NOT_TAGGABLE;
             }
-            if (m.reservationInProgress() != null) { // another fault is reserving, and holds the mutex
+            if (StorageFaults.isMutexHeld(m)) {
                 return STORAGE_LOCKED;
             }
-            // The fault must wait for a locked folio, except if migration has yet to copy it (awaitsCopy). At that
-            // point the model has locked the folio already, but Linux has not.
+            // The model's migration locks a folio earlier than Linux does. While it awaits its copy, Linux has not yet.
             Folio folio = m.folio(entry.page());
-            return folio.locked() && !folio.awaitsCopy() ? FOLIO_LOCKED : null;
+            boolean isLockedInLinux = folio.locked() && !folio.awaitsCopy();
+            return isLockedInLinux ? FOLIO_LOCKED : null;
         }
 
         @Override
@@ -132,11 +133,11 @@ public final class Storage {
     public record Claim(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.inReservation(m, mm);
+            Rejection rejection = StorageFaults.requireReservationInProgress(m, mm);
             if (rejection != null) {
                 return rejection;
             }
-            return m.empty(m.call(mm, Reserving.class).next()) ? null : BLOCK_IN_USE;
+            return StorageFaults.nextBlockIsEmpty(m, mm) ? null : BLOCK_IN_USE;
         }
 
         @Override
@@ -147,13 +148,15 @@ public final class Storage {
             if (nextIndex < blocks.size()) {
                 return Outcome.ok(m.withCall(mm, call.at(blocks.get(nextIndex), /* failures= */ 0)));
             }
-            // That was the last block. If the fault has allocated the folio (allocating), it now maps the folio.
-            // Otherwise the folio is mapped already, and the fault only drops its reference.
+            return Outcome.ok(finishReservation(m, call));
+        }
+
+        private Machine finishReservation(Machine m, Reserving call) {
             Machine out = m.withStorage(call.page()).withCall(mm, null);
-            return Outcome.ok(
-                    call.allocating()
-                            ? Large.mapZeroed(out, mm, call.va(), call.page())
-                            : Release.put(out, call.page()));
+            boolean folioIsNew = call.allocating();
+            return folioIsNew
+                    ? Large.mapZeroed(out, mm, call.va(), call.page())
+                    : Release.put(out, call.page()); // the folio is mapped already, so only drop the fault's reference
         }
     }
 
@@ -176,11 +179,11 @@ public final class Storage {
     public record Fail(MmId mm, Why why) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.inReservation(m, mm);
+            Rejection rejection = StorageFaults.requireReservationInProgress(m, mm);
             if (rejection != null) {
                 return rejection;
             }
-            boolean blockIsEmpty = m.empty(m.call(mm, Reserving.class).next());
+            boolean blockIsEmpty = StorageFaults.nextBlockIsEmpty(m, mm);
             return why == Why.BUSY && blockIsEmpty ? CANNOT_FAIL : null; // a block without data cannot be busy
         }
 
@@ -192,10 +195,11 @@ public final class Storage {
                 return Outcome.failed(Errno.EAGAIN, m.withCall(mm, again));
             }
             Machine out = Release.put(m.withCall(mm, null), call.page()); // give up: end the fault
-            if (why != Why.BUSY || call.allocating()) {
+            boolean folioIsNew = call.allocating();
+            if (why != Why.BUSY || folioIsNew) {
                 return Outcome.failed(why == Why.SIGNAL ? Errno.EINTR : Errno.ENOMEM, out);
             }
-            return StorageFaults.isolatedForMigration(out, call.page());
+            return StorageFaults.failAndTryToIsolate(out, call.page());
         }
     }
 
@@ -207,17 +211,17 @@ public final class Storage {
     public record Evacuate(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.waitsForStorage(m, mm, va);
+            Rejection rejection = StorageFaults.requireFaultOnWaitingPte(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
             Pfn page = m.mm(mm).presentAt(va).page();
-            return m.pagesOf(page).stream().allMatch(m::taggable) ? TAGGABLE : null;
+            return StorageFaults.folioCanHaveTags(m, page) ? TAGGABLE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            return StorageFaults.isolatedForMigration(m, m.mm(mm).presentAt(va).page());
+            return StorageFaults.failAndTryToIsolate(m, m.mm(mm).presentAt(va).page());
         }
     }
 
@@ -230,6 +234,7 @@ public final class Storage {
      */
     @Operation(kernel = "pin_user_pages", by = PROGRAM, text = "{mm} pins its page at {va} for a short time")
     public record Pin(MmId mm, Va va, boolean write) implements Op {
+        // Both methods delegate to the long-term pin, whose class has the same name.
         @Override
         public @Nullable Rejection guard(Machine m) {
             return dev.pagetwin.spec.op.fork.Pin.canPin(m, mm, va, write);

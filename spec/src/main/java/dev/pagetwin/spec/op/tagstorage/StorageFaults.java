@@ -22,7 +22,7 @@ final class StorageFaults {
     private StorageFaults() {}
 
     /** Requires a fault on a fault-on-access PTE. */
-    static @Nullable Rejection waitsForStorage(Machine m, MmId mm, Va va) {
+    static @Nullable Rejection requireFaultOnWaitingPte(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {
             return rejection;
@@ -34,18 +34,33 @@ final class StorageFaults {
         return m.mm(mm).pmdMapped(va) ? PMD_MAPPED : null;
     }
 
-    static @Nullable Rejection inReservation(Machine m, MmId mm) {
+    static @Nullable Rejection requireReservationInProgress(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }
         return m.mm(mm).call() instanceof Reserving ? null : NO_SUCH_CALL;
     }
 
+    /** Whether each frame of the folio can have tags. A frame that is itself tag storage cannot. */
+    static boolean folioCanHaveTags(Machine m, Pfn page) {
+        return m.pagesOf(page).stream().allMatch(m::taggable);
+    }
+
+    /** Whether some fault is reserving tag storage, and so holds the mutex. */
+    static boolean isMutexHeld(Machine m) {
+        return m.reservationInProgress() != null;
+    }
+
+    /** Whether the block that the fault reserves next holds no data. */
+    static boolean nextBlockIsEmpty(Machine m, MmId mm) {
+        return m.empty(m.call(mm, Reserving.class).next());
+    }
+
     /**
      * Isolates the folio for migration, and fails with EBUSY. If that is impossible, fails with EFAULT for a pinned
      * folio and with EAGAIN for any other.
      */
-    static Outcome isolatedForMigration(Machine m, Pfn page) {
+    static Outcome failAndTryToIsolate(Machine m, Pfn page) {
         Rejection isolateRejection = new Migrate.Isolate(page).guard(m);
         if (isolateRejection == null && Folios.pins(m, page) == 0) {
             return Outcome.failed(Errno.EBUSY, new Migrate.Isolate(page).step(m).machine());

@@ -27,19 +27,19 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Begins an mprotect: changes the VMAs of a range. Later steps change the PTEs, one at a time. A PTE of a private VMA
- * becomes writable only if its page is exclusive. Once set, {@code VM_MTE} cannot be cleared. Locks: {@code mmap_lock}
- * (write), until the last PTE.
+ * Begins an mprotect: changes the VMAs of a range. A PTE of a private VMA becomes writable only if its page is
+ * exclusive. Once set, {@code VM_MTE} cannot be cleared. Locks: {@code mmap_lock} (write), until the last PTE.
+ *
+ * <p>Later steps change the PTEs, one at a time. For each PTE, {@link ClearTags} runs first if the page needs its tags
+ * initialised. Then {@link ChangePte} installs the new PTE.
  *
  * @param len pages, at least 1
  * @param mte whether {@code PROT_MTE} is requested; without it a VMA keeps its setting
  */
 @Operation(kernel = "mprotect_fixup", by = PROGRAM, text = "{mm}: mprotect on {va}")
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
-    // Between steps, the process's call (its system call in progress) is a Protecting, which holds the next PTE to
-    // change. For each PTE, ClearTags runs if the page needs its tags initialised. Then ChangePte installs the new PTE.
-    // In each step, guard returns null if the step can be taken in the immutable state m, and otherwise the reason to
-    // reject it. step returns the result and the next state.
+    // A guard returns null if its step can be taken in the immutable state m, and otherwise the reason to reject it.
+    // Between steps, the process's call (its system call in progress) is a Protecting, which holds the next PTE.
     @Override
     public @Nullable Rejection guard(Machine m) {
         return Guards.canBeginRangeCall(m, mm, va, len);
@@ -47,22 +47,24 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
 
     @Override
     public Outcome step(Machine m) {
+        Va last = Guards.last(va, len);
         // A PMD mapping that crosses an end of the range is split first.
-        Machine afterSplit = PmdMappings.splitAcross(m, mm, va, Guards.last(va, len));
+        Machine afterSplit = PmdMappings.splitAcross(m, mm, va, last);
         Mm space = afterSplit.mm(mm);
         for (int i = 0; i < len; i++) {
             Va page = Va.of(va.index() + i);
-            boolean tagged = mte || space.vmas().at(page).mte(); // mprotect cannot clear VM_MTE
-            space = space.withVmas(space.vmas().with(page, space.vmas().at(page).protectedAs(prot, tagged)));
+            Vma old = space.vmas().at(page);
+            boolean tagged = mte || old.mte(); // mprotect cannot clear VM_MTE
+            space = space.withVmas(space.vmas().with(page, old.protectedAs(prot, tagged)));
         }
-        return Outcome.ok(advance(afterSplit.withMm(mm, space), mm, va.index(), Guards.last(va, len)));
+        return Outcome.ok(goToNextPteOrFinish(afterSplit.withMm(mm, space), mm, va.index(), last));
     }
 
     /**
      * Finds the next PTE to change, from the address {@code from} to {@code last}, and records it in the call. Ends the
      * call if there is none. Skips empty PTEs, and also swap entries, since swap-in takes the protection from the VMA.
      */
-    private static Machine advance(Machine m, MmId mm, int from, Va last) {
+    private static Machine goToNextPteOrFinish(Machine m, MmId mm, int from, Va last) {
         for (int i = from; i <= last.index(); i++) {
             Pte pte = m.mm(mm).ptes().get(Va.of(i));
             if (pte != null && !(pte instanceof Pte.Swap)) {
@@ -81,8 +83,8 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /** The mprotect in progress in the address space, or null. */
-    private static @Nullable Protecting protecting(Machine m, MmId mm) {
-        return m.alive(mm) && m.mm(mm).call() instanceof Protecting p ? p : null;
+    private static @Nullable Protecting mprotectInProgress(Machine m, MmId mm) {
+        return m.alive(mm) && m.mm(mm).call() instanceof Protecting call ? call : null;
     }
 
     /** The PTE that mprotect will install at the address, or null if the PTE there is not present. */
@@ -105,22 +107,22 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (!m.alive(mm)) {
                 return NO_SUCH_MM;
             }
-            Protecting call = protecting(m, mm);
+            Protecting call = mprotectInProgress(m, mm);
             if (call == null) {
                 return NO_SUCH_CALL;
             }
-            Pte.Present target = newPte(m, mm, call.next());
-            if (target == null) {
+            Pte.Present changed = newPte(m, mm, call.next());
+            if (changed == null) {
                 return NOT_PRESENT;
             }
             if (m.mm(mm).pmdMapped(call.next())) { // ChangePte initialises the tags of a PMD mapping itself
                 return PMD_MAPPED;
             }
-            // Nothing is to clear if this step has run already (clearing), or if the tags need no initialising.
-            if (call.clearing() || !TagStorageUse.needsTagInit(m, target)) {
+            boolean hasClearedTags = call.clearing();
+            if (hasClearedTags || !TagStorageUse.needsTagInit(m, changed)) {
                 return TAGS_VALID;
             }
-            return Mapping.waitsForTags(m, target); // rejects the step while another task initialises the tags
+            return Mapping.waitsForTags(m, changed); // rejects the step while another task initialises the tags
         }
 
         @Override
@@ -145,26 +147,30 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (!m.alive(mm)) {
                 return NO_SUCH_MM;
             }
-            Protecting call = protecting(m, mm);
+            Protecting call = mprotectInProgress(m, mm);
             if (call == null) {
                 return NO_SUCH_CALL;
             }
-            // ClearTags has run, so this call already holds the tag lock of the page.
-            if (call.clearing()) {
-                return null;
+            boolean hasClearedTags = call.clearing();
+            if (hasClearedTags) {
+                return null; // this call holds PG_mte_lock itself, so it need not wait
             }
             // The step must wait while another task initialises the tags of the page, or of any page of a PMD mapping.
             for (Va va : m.mm(mm).pagesAt(call.next())) {
-                Pte.Present target = newPte(m, mm, va);
-                if (target != null && Mapping.waitsForTags(m, target) != null) {
-                    return Mapping.waitsForTags(m, target);
+                Pte.Present changed = newPte(m, mm, va);
+                Rejection tagsLocked = changed == null ? null : Mapping.waitsForTags(m, changed);
+                if (tagsLocked != null) {
+                    return tagsLocked;
                 }
             }
-            // If the page of a single PTE needs its tags initialised, ClearTags must run first.
-            Pte.Present target = newPte(m, mm, call.next());
-            boolean isSinglePte = !m.mm(mm).pmdMapped(call.next());
-            boolean needsTagInit = target != null && TagStorageUse.needsTagInit(m, target);
-            return isSinglePte && needsTagInit ? TAGS_NOT_CLEARED : null;
+            return mustClearTagsFirst(m, call.next()) ? TAGS_NOT_CLEARED : null;
+        }
+
+        private boolean mustClearTagsFirst(Machine m, Va va) {
+            Pte.Present changed = newPte(m, mm, va);
+            boolean isSinglePte = !m.mm(mm).pmdMapped(va);
+            boolean needsTagInit = changed != null && TagStorageUse.needsTagInit(m, changed);
+            return isSinglePte && needsTagInit;
         }
 
         @Override
@@ -173,10 +179,10 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             List<Va> pages = m.mm(mm).pagesAt(call.next()); // one page, or all pages of a PMD mapping
             Machine out = m;
             for (Va va : pages) {
-                Pte.Present target = newPte(m, mm, va);
-                out = target == null ? changeOtherEntry(out, va) : Mapping.setPte(out, mm, va, target);
+                Pte.Present changed = newPte(m, mm, va);
+                out = changed == null ? changeOtherEntry(out, va) : Mapping.setPte(out, mm, va, changed);
             }
-            return Outcome.ok(advance(out, mm, call.next().index() + pages.size(), call.last()));
+            return Outcome.ok(goToNextPteOrFinish(out, mm, call.next().index() + pages.size(), call.last()));
         }
 
         /** Handles a migration entry, a zero page PTE, or a PTE that reclaim has unmapped. */

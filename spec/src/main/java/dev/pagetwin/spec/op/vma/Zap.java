@@ -51,7 +51,7 @@ public record Zap(MmId mm) implements Op {
     /** Zaps one PTE, or a whole PMD mapping ({@code zap_huge_pmd}). */
     static Machine zapPteOrPmd(Machine m, MmId mm, Va va, ZapReason reason) {
         Machine out = PmdMappings.asPtes(m, mm, va);
-        for (Va address : m.mm(mm).pagesAt(va)) {
+        for (Va address : m.mm(mm).pagesAt(va)) { // one page, or all pages of the PMD mapping
             out = zapPte(out, mm, address, reason);
         }
         return out;
@@ -64,15 +64,15 @@ public record Zap(MmId mm) implements Op {
         // withPinDisplaced: if a page was pinned through this address, record that the address no longer maps it.
         Machine out = m.withMm(
                 mm, resetExpectedContent(m, space, va, reason).withoutPte(va).withPinDisplaced(va));
-        if (pte instanceof Pte.Present p) {
-            return zapPresent(out, p);
+        if (pte instanceof Pte.Present entry) {
+            return releasePage(out, entry);
         }
         // A migration entry or a zero page PTE holds no reference. The end of the migration frees an unused page.
-        return pte instanceof Pte.Swap s ? freeSwapAndCache(out, s.slot()) : out;
+        return pte instanceof Pte.Swap swap ? freeSwapAndCache(out, swap.slot()) : out;
     }
 
     /** Drops the reference of a cleared PTE. As in Linux, a dirty PTE makes the folio dirty only if it is shmem. */
-    private static Machine zapPresent(Machine m, Pte.Present entry) {
+    private static Machine releasePage(Machine m, Pte.Present entry) {
         Pfn page = entry.page();
         boolean dirtiesFolio = entry.dirty() && m.file().holds(page);
         return Release.putAfterUnmap(

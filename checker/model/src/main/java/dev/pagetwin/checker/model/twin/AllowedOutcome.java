@@ -10,6 +10,7 @@ import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.refinement.SpreadDirtyBit;
+import dev.pagetwin.spec.refinement.TagSaveFailures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -95,7 +96,9 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
             return exactly(specified);
         }
         return new AllowedOutcome(
-                Refinement.outcome(op, before, answer), /* differsFromReference= */ true, /* lostDirtyBit= */ false);
+                TagSaveFailures.outcomeFollowingDesign(op, before, answer),
+                /* differsFromReference= */ true,
+                /* lostDirtyBit= */ false);
     }
 
     /**

@@ -15,6 +15,8 @@ import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import dev.pagetwin.spec.refinement.Refinement;
+import dev.pagetwin.spec.refinement.TagSaveFailures;
+import dev.pagetwin.spec.refinement.ToleratedViolations;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -131,7 +133,7 @@ public final class StepChecker {
         List<String> broken = brokenRules(op, before, spec, answer, after, events);
         if (compare.permitsDesignChoices()) {
             // Some invariants and monitors only describe how arm64 manages tags. Another design need not obey them.
-            broken.removeIf(rule -> Refinement.permits(rule, after.machine(), after.accounting(), events));
+            broken.removeIf(rule -> ToleratedViolations.permits(rule, after.machine(), after.accounting(), events));
             // An invariant's name tells the user more, so look for other differences only if nothing else is broken.
             if (broken.isEmpty()) {
                 broken.addAll(brokenPromise(allowed, answer, after));
@@ -162,7 +164,7 @@ public final class StepChecker {
         List<String> broken = brokenStateInvariants(spec, after);
         if (op != null) {
             // An operation says whether its allocation fails. If that is the design's choice, make the two agree.
-            Op taken = compare.permitsDesignChoices() ? Refinement.withAllocationLike(op, answer) : op;
+            Op taken = compare.permitsDesignChoices() ? TagSaveFailures.withAllocationLike(op, answer) : op;
             broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
         }
         broken.addAll(oracle.brokenMonitors(before, events));
@@ -211,7 +213,7 @@ public final class StepChecker {
     private static List<String> brokenPromise(AllowedOutcome allowed, Result answer, ObservedState after) {
         DesignPromise promise = answer.equals(allowed.result())
                 ? Refinement.promiseBrokenByState(allowed.machine(), after.machine())
-                : Refinement.promiseBrokenByResult(answer);
+                : TagSaveFailures.promiseBrokenByResult(answer);
         return promise == null ? List.of() : List.of(promise.property());
     }
 
