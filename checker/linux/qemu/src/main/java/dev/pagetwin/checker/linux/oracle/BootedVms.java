@@ -72,7 +72,7 @@ final class BootedVms {
 
     /** Returns the current VM, and boots it if necessary. */
     Vm current() {
-        Call bootSetup = Runner.bootSettings(currentSetup);
+        Call bootSetup = Runner.bootSetup(currentSetup);
         // Removing the VM and putting it back makes it the most recently used.
         Vm vm = vms.remove(bootSetup);
         if (vm == null) {

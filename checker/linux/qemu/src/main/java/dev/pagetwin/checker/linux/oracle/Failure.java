@@ -240,7 +240,7 @@ public record Failure(
      * only the unreleased patch has it.
      */
     public boolean mayBeSecurityBug() {
-        if (includesCrash()) {
+        if (includesCrashOrBreach()) {
             return true;
         }
         return switch (kind) {
@@ -255,15 +255,15 @@ public record Failure(
      * then takes a run on both kernels. A page that is not reclaimed or not mlocked is such a failure, since that
      * sometimes happens on released kernels too.
      */
-    public boolean isRelativeToBase() {
-        return kind == Kind.REGRESSION || (PagingRules.isPagingFailure(this) && !includesCrash());
+    public boolean countsOnlyIfAbsentFromBase() {
+        return kind == Kind.REGRESSION || (PagingRules.isPagingFailure(this) && !includesCrashOrBreach());
     }
 
     /**
      * Whether the kernel has crashed, or has broken a rule for page tables and TLBs. Any complaint on the console and
      * any stall counts as a crash.
      */
-    public boolean includesCrash() {
+    public boolean includesCrashOrBreach() {
         // A failure of another source, such as a wrong value, has a detail only if a crash came after it.
         return kind.source.hasKernelStack() || !detail.isEmpty();
     }
@@ -321,7 +321,7 @@ public record Failure(
      * Returns a copy for a crash that came while the leak check repeated the program. The copy has no call number,
      * mismatch or race stacks, since no call of the first run is to blame.
      */
-    Failure withoutCallNumber() {
+    Failure asCrashDuringLeakCheck() {
         return new Failure(
                 kind,
                 subject,

@@ -61,7 +61,7 @@ public final class FeatureProbe {
         runner.reset(DEFAULT_SETUP);
         // The probes must not add to the cost and coverage here, since addCachedWork() adds them below.
         Supplier<Probed> probeWithoutAccounting = () -> runner.withoutAccounting(() -> probeAll(runner));
-        Probed probed = runner.image().remembered(Probed.class, probeWithoutAccounting);
+        Probed probed = runner.image().cachedPerKernel(Probed.class, probeWithoutAccounting);
         runner.addCachedWork(probed.cost(), probed.coverage());
         return probed.features();
     }

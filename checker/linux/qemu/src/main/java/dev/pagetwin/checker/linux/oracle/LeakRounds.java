@@ -91,6 +91,6 @@ final class LeakRounds {
      * and so hide their leak.
      */
     static Call neutralSetup(Call setup) {
-        return Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
+        return Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
     }
 }

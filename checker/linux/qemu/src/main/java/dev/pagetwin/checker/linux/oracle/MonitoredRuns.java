@@ -60,14 +60,14 @@ final class MonitoredRuns {
         long limit = sliceJudge.instructionCount() + budget;
         output.setLength(0);
         // The VM returns the trace in slices: the first from the start, and one from each continuation.
-        Trace.Completion completion = judgeSlice(runner.vm().execute(delay), /* isLast= */ false, watcher);
+        Trace.Completion completion = judgeSlice(runner.vm().startExecutable(delay), /* isLast= */ false, watcher);
         while (completion == null && hasPassedSoFar()) {
             if (sliceJudge.instructionCount() > limit) {
                 exceededLimit = String.format(Locale.ROOT, "%,d instructions", budget);
             } else if (output.length() > MAX_OUTPUT) {
                 exceededLimit = MAX_OUTPUT / MEGABYTE + " MB of output";
             } else {
-                completion = judgeSlice(runner.vm().proceed(), /* isLast= */ false, watcher);
+                completion = judgeSlice(runner.vm().continueExecutable(), /* isLast= */ false, watcher);
             }
         }
         // The guest reports a negative result if the program has run out of time.

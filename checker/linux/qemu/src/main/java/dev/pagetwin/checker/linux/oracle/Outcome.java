@@ -100,7 +100,7 @@ public record Outcome(
 
     /** Whether the kernel has reported a bug, so that whatever it does next may be a consequence. */
     public boolean hasCrashed() {
-        return failures.stream().anyMatch(Failure::includesCrash);
+        return failures.stream().anyMatch(Failure::includesCrashOrBreach);
     }
 
     /** Whether every call was made and judged, and nothing has failed. */

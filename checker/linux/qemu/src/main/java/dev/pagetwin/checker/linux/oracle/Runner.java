@@ -133,7 +133,7 @@ public final class Runner implements AutoCloseable {
         Failure crash = drift.crash();
         if (crash != null) {
             // The kernel has crashed during the leak check, so no call of the first run is to blame.
-            return outcome.withFurtherFailures(List.of(crash.withoutCallNumber()));
+            return outcome.withFurtherFailures(List.of(crash.asCrashDuringLeakCheck()));
         }
         Leaks leaks = Leaks.of(drift.usage().counters(), vm());
         return outcome.withLeaks(leaks);
@@ -247,7 +247,7 @@ public final class Runner implements AutoCloseable {
      * Returns the settings of a setup that are fixed at boot, such as the number of CPUs and the size of RAM. Two
      * programs can run one after the other in the same VM only if they agree in these settings.
      */
-    public static Call bootSettings(Call setup) {
+    public static Call bootSetup(Call setup) {
         return DEFAULT_SETUP
                 .with(Arg.CPUS, setup.get(Arg.CPUS))
                 .with(Arg.KMEM, setup.get(Arg.KMEM))

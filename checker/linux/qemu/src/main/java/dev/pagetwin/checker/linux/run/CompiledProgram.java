@@ -87,7 +87,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     private VmConfig guestWithProgram(VmConfig vm, Path initramfs) {
         int archiveMegabytes = archive.length / BYTES_PER_MEGABYTE / MEGABYTES_STEP * MEGABYTES_STEP;
         String pool = vm.parameters().contains("hugepages=") ? "" : HUGETLB_POOL;
-        return vm.enlarged(initramfs, EXTRA_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
+        return vm.withInitramfsAndExtraRam(initramfs, EXTRA_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
     }
 
     /**

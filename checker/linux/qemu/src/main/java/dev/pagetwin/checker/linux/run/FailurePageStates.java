@@ -138,7 +138,7 @@ public record FailurePageStates(KernelRun run) {
         VmConfig vmWithLayout;
         try {
             vmWithLayout = vm.withLayout(
-                    withoutLayout.image().remembered(Layout.class, () -> StockLayout.read(withoutLayout)));
+                    withoutLayout.image().cachedPerKernel(Layout.class, () -> StockLayout.read(withoutLayout)));
         } catch (Unsupported | GuestException | Runner.Crash e) {
             // The layout cannot be read. Release the guest, which may have crashed, and read the pages without a
             // layout. The table then gives the reason.

@@ -121,7 +121,7 @@ final class Triage {
      * different.
      */
     private static boolean isSameFailure(Failure onBase, Failure onTested) {
-        boolean onlyTestedCrashed = onTested.includesCrash() && !onBase.includesCrash();
+        boolean onlyTestedCrashed = onTested.includesCrashOrBreach() && !onBase.includesCrashOrBreach();
         return onBase.sameAs(onTested) && onBase.call() == onTested.call() && !onlyTestedCrashed;
     }
 

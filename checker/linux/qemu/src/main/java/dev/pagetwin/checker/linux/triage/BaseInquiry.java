@@ -87,12 +87,12 @@ final class BaseInquiry {
     private Optional<Judgement> tryMoreRepetitions() {
         Failure failure = finding.failure();
         boolean crashedInLeakCheck =
-                failure.includesCrash() && failure.call() == Failure.NO_CALL && disputed.leakReadings() != 0;
+                failure.includesCrashOrBreach() && failure.call() == Failure.NO_CALL && disputed.leakReadings() != 0;
         if (!baseBugs.hasBugCovering(finding) || !crashedInLeakCheck) {
             return Optional.empty();
         }
         Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
-        boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.includesCrash();
+        boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.includesCrashOrBreach();
         boolean leaks = onBase != null && onBase.kind() == Failure.Kind.LEAK;
         sweeps.logWithoutVariants(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
         if (crashes) {
@@ -124,7 +124,7 @@ final class BaseInquiry {
             return Optional.of(new New(finding));
         }
         sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.FAILS);
-        if (onBase.includesCrash() || DisputedFailure.accountsFor(onBase, finding.failure())) {
+        if (onBase.includesCrashOrBreach() || DisputedFailure.accountsFor(onBase, finding.failure())) {
             baseBugs.noteSeenOnBase(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
         }

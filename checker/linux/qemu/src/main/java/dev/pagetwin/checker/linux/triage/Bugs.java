@@ -82,7 +82,7 @@ public final class Bugs {
                     bug = next;
                 }
             }
-            if (failure.includesCrash()) {
+            if (failure.includesCrashOrBreach()) {
                 // If a wrong value is followed by a crash, the first failure includes that crash. The list also has the
                 // crash as a failure of its own, which must not be judged again.
                 break;

@@ -96,6 +96,6 @@ record DisputedFailure(
     static boolean accountsFor(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()
                 && onBase.call() <= withPatch.call()
-                && (onBase.includesCrash() || !withPatch.includesCrash());
+                && (onBase.includesCrashOrBreach() || !withPatch.includesCrashOrBreach());
     }
 }

@@ -33,7 +33,7 @@ final class EarlierProgramShrinker {
         }
         for (int i = current.earlierPrograms().size() - 1; i >= 0; i--) {
             Program earlier = current.earlierPrograms().get(i);
-            if (current.failure().includesCrash() && tryAloneWithSwapoff(earlier)) {
+            if (current.failure().includesCrashOrBreach() && tryAloneWithSwapoff(earlier)) {
                 return;
             }
             List<Program> others = new ArrayList<>(current.earlierPrograms());

@@ -172,7 +172,7 @@ public final class Judge {
     /** Carries out the steps in the class comment, and appends each attempt to {@code log}. */
     private Judgement decide(Finding unshrunk, boolean shrink, List<Attempt> log) {
         BaseTrial trial = baseTrial;
-        if (unshrunk.failure().isRelativeToBase() && trial != null) {
+        if (unshrunk.failure().countsOnlyIfAbsentFromBase() && trial != null) {
             // This result is a failure only if the base does better, as with a page that reclaim did not evict. So
             // even repeating it takes both kernels, and a separate class handles it.
             return new Regressions(patched, trial.base(), kernel, stop).judge(unshrunk, shrink, log);

@@ -145,9 +145,9 @@ final class ShrinkingCase {
         if (last.calls().isEmpty() || kernel.missingFeatureFor(last) != null) {
             return false;
         }
-        Call bootSettings = Runner.bootSettings(last.setup());
+        Call bootSettings = Runner.bootSetup(last.setup());
         return candidate.earlier().stream()
-                .allMatch(before -> Runner.bootSettings(before.setup()).equals(bootSettings));
+                .allMatch(before -> Runner.bootSetup(before.setup()).equals(bootSettings));
     }
 
     /** Runs a candidate, and makes it the current case if it has the same failure. */

@@ -165,7 +165,7 @@ class CallEffectsTest {
     private static String evidence(String version, Program program) {
         int last = program.calls().size();
         Trace trace = pass(version, then(program, "observe view=process", "observe view=system"));
-        List<String> parts = new ArrayList<>(List.of(trace.text(last + 1), trace.text(last + 2)));
+        List<String> parts = new ArrayList<>(List.of(trace.observedText(last + 1), trace.observedText(last + 2)));
         Trace.Completion done = trace.completion(last);
         done.seen().pages().forEach(page -> parts.add("fault " + page.fault()));
         parts.add("microseconds " + (done.end() - done.start()) / 1000);

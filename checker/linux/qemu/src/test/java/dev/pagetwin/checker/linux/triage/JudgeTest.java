@@ -466,7 +466,7 @@ class JudgeTest {
         assertThat(finding("lost-data on read; panic f on munmap", PROGRAM)
                         .failure()
                         .withRaceStacks(stacks)
-                        .includesCrash())
+                        .includesCrashOrBreach())
                 .isTrue();
     }
 

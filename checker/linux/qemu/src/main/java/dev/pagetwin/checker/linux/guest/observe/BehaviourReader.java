@@ -67,7 +67,7 @@ final class BehaviourReader {
             }
             if (call.type() == CallType.OBSERVE) {
                 PageState.of(program, trace, number).forEach(this::addPage);
-                files.add(trace.text(number), "of " + processName(call.mm()));
+                files.add(trace.observedText(number), "of " + processName(call.mm()));
             } else if (number == testedCall) {
                 addResult(call, completion.seen(), /* where= */ "");
                 addAccesses(call, completion.seen(), /* suffix= */ "");

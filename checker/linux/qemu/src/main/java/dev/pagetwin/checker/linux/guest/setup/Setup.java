@@ -162,7 +162,7 @@ public final class Setup {
         if (!vm.host().sandbox().confines()) {
             withoutSandbox();
         }
-        return withLock(() -> vm.on(tools.workingQemu(), image, initramfs));
+        return withLock(() -> vm.onHost(tools.workingQemu(), image, initramfs));
     }
 
     /**

@@ -42,9 +42,9 @@ public final class Protocol {
          * the request.
          */
         WRITE,
-        /** Starts a user's program: an ordinary executable instead of a test program. See {@link Vm#execute}. */
+        /** Starts a user's program: an ordinary executable instead of a test program. See {@link Vm#startExecutable}. */
         EXECUTE,
-        /** Lets the user's program run a little further. See {@link Vm#proceed}. */
+        /** Lets the user's program run a little further. See {@link Vm#continueExecutable}. */
         PROCEED,
         /** Saves the {@link Snapshot} that the argument names. There is no answer. */
         SAVE,

@@ -208,12 +208,12 @@ final class QemuVm implements Vm {
     }
 
     @Override
-    public Trace execute(int delay) {
+    public Trace startExecutable(int delay) {
         return exchangeBetweenPrograms(RequestEncoder.request(Request.EXECUTE, delay));
     }
 
     @Override
-    public Trace proceed() {
+    public Trace continueExecutable() {
         // This lets an ordinary executable, started by execute(), run further. No caller saves the VM while such an
         // executable runs, so this request is never replayed and need not be recorded.
         return guest.exchange(RequestEncoder.request(Request.PROCEED), new Trace());

@@ -97,7 +97,7 @@ public final class Trace {
     }
 
     /** The contents of the files that an {@code observe} call has read. */
-    public String text(int call) {
+    public String observedText(int call) {
         return String.valueOf(contents.texts.getOrDefault(call, new StringBuilder()));
     }
 
@@ -122,7 +122,7 @@ public final class Trace {
 
     /**
      * Returns the call's footprint, which lists its accesses to kernel memory. Only the slower VMs from
-     * {@link Vm.Image#recordingFootprints} record footprints, and only in a profiled program. The footprint is empty
+     * {@link Vm.Image#withFootprints} record footprints, and only in a profiled program. The footprint is empty
      * otherwise, and also for a call before the last pause.
      */
     public Footprint footprint(int call) {
@@ -162,7 +162,7 @@ public final class Trace {
     }
 
     /** The same instructions as {@link #coverage}, as an immutable set. */
-    public Code coverageAsCode() {
+    public Code immutableCoverage() {
         return Code.of(coverage());
     }
 
@@ -331,7 +331,7 @@ public final class Trace {
         }
 
         /** Whether the other call began after the start of this call, and before its end. */
-        public boolean overlaps(Completion other) {
+        public boolean wasRunningAtStartOf(Completion other) {
             return start < other.start && other.start < end;
         }
     }

@@ -15,8 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>A test {@link Program} is a list of calls, such as mmap or a store, after a <em>setup</em> call that
  *       configures the guest. See {@link #run} and {@link #runTo}.
- *   <li>An <em>executable</em> is an ordinary Linux program that the user supplies. See {@link #execute} and
- *       {@link #proceed}.
+ *   <li>An <em>executable</em> is an ordinary Linux program that the user supplies. See {@link #startExecutable} and
+ *       {@link #continueExecutable}.
  * </ul>
  *
  * <p>Each request returns a {@link Trace} of what the guest has done. Not thread-safe. Every method may throw {@link
@@ -42,7 +42,7 @@ public interface Vm extends AutoCloseable {
          * Returns a value that depends only on this kernel. An image may cache it, with the type as the key. By
          * default, the value is computed each time.
          */
-        default <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
+        default <T extends Record> T cachedPerKernel(Class<T> type, Supplier<T> compute) {
             return compute.get();
         }
 
@@ -64,7 +64,7 @@ public interface Vm extends AutoCloseable {
          * {@link Footprint}), and are slower. Returns null if we do not know enough about where this kernel keeps its
          * data (its {@link Layout}).
          */
-        default @Nullable Image recordingFootprints() {
+        default @Nullable Image withFootprints() {
             return null;
         }
 
@@ -75,12 +75,12 @@ public interface Vm extends AutoCloseable {
          * @param fallbackLayout supplies the {@link Layout} for a kernel that came without one, such as a
          *     distribution's kernel. It is not called for other kernels
          */
-        default Image readingState(Supplier<Layout> fallbackLayout) {
+        default Image withStateReports(Supplier<Layout> fallbackLayout) {
             return this;
         }
 
         /** Whether the {@link GuestState}s of this image include the given part of the kernel's state. */
-        default boolean reads(Layout.Part part) {
+        default boolean reportsStatePart(Layout.Part part) {
             return true;
         }
 
@@ -143,9 +143,9 @@ public interface Vm extends AutoCloseable {
 
     /**
      * Starts the executable that {@link Protocol#COMMAND_FILE} names, after {@code delay} microseconds. Then call
-     * {@link #proceed} until it has ended.
+     * {@link #continueExecutable} until it has ended.
      */
-    Trace execute(int delay);
+    Trace startExecutable(int delay);
 
     /**
      * Lets the executable run for a few million more instructions. {@link Trace#allText()} is then its output.
@@ -153,7 +153,7 @@ public interface Vm extends AutoCloseable {
      * <p>The executable has ended once {@code trace.completion(0)} is not null. The result in that completion is the
      * wait status, or negative if the executable has run for longer than {@link Protocol#COMMAND_SECONDS}.
      */
-    Trace proceed();
+    Trace continueExecutable();
 
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();

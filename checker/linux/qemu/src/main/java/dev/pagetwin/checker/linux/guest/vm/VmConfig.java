@@ -94,13 +94,13 @@ public record VmConfig(
     // Changed copies.
 
     /** The same guest on another machine, which has its own copies of the files. */
-    public VmConfig on(VmHost host, Path image, Path initramfs) {
+    public VmConfig onHost(VmHost host, Path image, Path initramfs) {
         return new VmConfig(
                 host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout, footprints);
     }
 
     /** Returns this guest with another initramfs, and with more memory in each node. */
-    public VmConfig enlarged(Path initramfs, int extraMegabytes) {
+    public VmConfig withInitramfsAndExtraRam(Path initramfs, int extraMegabytes) {
         int enlargedSize = megabytes + extraMegabytes;
         return new VmConfig(
                 host, image, initramfs, enlargedSize, cpus, parameters, changedCode, settings, layout, footprints);
@@ -139,7 +139,7 @@ public record VmConfig(
                 host.plugin(),
                 List.of("-chardev", device, "-gdb", "chardev:gdb"),
                 host.versions());
-        return on(hostWithGdbSocket, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
+        return onHost(hostWithGdbSocket, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
     }
 
     /**
@@ -172,7 +172,7 @@ public record VmConfig(
 
     /** Returns this guest with {@link #footprints} on, or null if the layout lacks what the plugin needs for them. */
     @Override
-    public Vm.@Nullable Image recordingFootprints() {
+    public Vm.@Nullable Image withFootprints() {
         if (!layout.missingForFootprints().isEmpty()) {
             return null;
         }
@@ -196,7 +196,7 @@ public record VmConfig(
      * @param fallbackLayout supplies the layout for a kernel that came without one, such as a distribution's kernel
      */
     @Override
-    public Vm.Image readingState(Supplier<Layout> fallbackLayout) {
+    public Vm.Image withStateReports(Supplier<Layout> fallbackLayout) {
         boolean needsLayout = layout.equals(Layout.NONE) && isMonitored();
         return needsLayout ? withLayout(fallbackLayout.get()) : this;
     }
@@ -206,7 +206,7 @@ public record VmConfig(
      * layout must have all addresses and offsets that the part needs.
      */
     @Override
-    public boolean reads(Layout.Part part) {
+    public boolean reportsStatePart(Layout.Part part) {
         return isMonitored() && layout.missing(part).isEmpty();
     }
 

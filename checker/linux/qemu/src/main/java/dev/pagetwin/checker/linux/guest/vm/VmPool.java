@@ -34,8 +34,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     /** The boots that {@link #bootAhead} has queued, and whose VMs nobody has taken yet. */
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
 
-    /** The cache of {@link #remembered(Class, Supplier)}: values that depend only on the kernel, one for each type. */
-    private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
+    /** The cache of {@link #cachedPerKernel(Class, Supplier)}: values that depend only on the kernel, one for each type. */
+    private final Map<Class<?>, Record> perKernelCache = new ConcurrentHashMap<>();
 
     /** The text of /proc/kallsyms; null until it is first needed. */
     private @Nullable String symbols;
@@ -145,8 +145,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
-        return type.cast(remembered.computeIfAbsent(type, unused -> compute.get()));
+    public <T extends Record> T cachedPerKernel(Class<T> type, Supplier<T> compute) {
+        return type.cast(perKernelCache.computeIfAbsent(type, unused -> compute.get()));
     }
 
     @Override
@@ -160,8 +160,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public synchronized Vm.@Nullable Image recordingFootprints() {
-        Vm.Image variant = image.recordingFootprints();
+    public synchronized Vm.@Nullable Image withFootprints() {
+        Vm.Image variant = image.withFootprints();
         if (footprintPool == null && variant != null) {
             footprintPool = new VmPool(variant);
         }
@@ -169,10 +169,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public synchronized Vm.Image readingState(Supplier<Layout> fallbackLayout) {
+    public synchronized Vm.Image withStateReports(Supplier<Layout> fallbackLayout) {
         VmPool pool = stateReadingPool;
         if (pool == null) {
-            Vm.Image variant = image.readingState(fallbackLayout);
+            Vm.Image variant = image.withStateReports(fallbackLayout);
             // If the image needs no change, this pool's own VMs will do.
             if (variant == image) {
                 return this;
@@ -184,8 +184,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public boolean reads(Layout.Part part) {
-        return image.reads(part);
+    public boolean reportsStatePart(Layout.Part part) {
+        return image.reportsStatePart(part);
     }
 
     /** Ends the VMs that nobody uses. */

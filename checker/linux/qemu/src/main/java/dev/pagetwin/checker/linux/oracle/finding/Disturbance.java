@@ -59,7 +59,7 @@ public record Disturbance(int micros, int pages) {
     public Program allocatingProgram(Call setup) {
         Program program = Program.parse("setup pages=%1$d; mmap len=%1$d; store len=%1$d data=1".formatted(pages));
         return new Program(
-                Runner.bootSettings(setup).with(Arg.PAGES, pages).with(Arg.SWAP, setup.get(Arg.SWAP)), program.calls());
+                Runner.bootSetup(setup).with(Arg.PAGES, pages).with(Arg.SWAP, setup.get(Arg.SWAP)), program.calls());
     }
 
     /** The program with a sleep as its first call, and with longer waits. */

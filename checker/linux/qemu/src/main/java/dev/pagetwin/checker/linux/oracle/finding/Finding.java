@@ -77,7 +77,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * failure names no call, or if the kernel has crashed, since any call may have caused the crash.
      */
     public Finding withoutCallsAfterFailure() {
-        return failure.call() == Failure.NO_CALL || failure.includesCrash()
+        return failure.call() == Failure.NO_CALL || failure.includesCrashOrBreach()
                 ? this
                 : withLastProgram(ProgramSlice.through(program, failure.call()));
     }
@@ -146,7 +146,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             return false;
         }
         boolean leaksAsMuch = same.failure.amount() >= failure.amount();
-        boolean crashesAsWell = same.failure.includesCrash() || !failure.includesCrash();
+        boolean crashesAsWell = same.failure.includesCrashOrBreach() || !failure.includesCrashOrBreach();
         return leaksAsMuch && crashesAsWell;
     }
 

@@ -36,12 +36,12 @@ public record PatchComparison(Runner tested, Runner base) {
     public @Nullable Finding findNewCrash(Finding finding) {
         Failure failure = finding.failure();
         // True if the failure is not itself a crash, but carries the report of a later crash.
-        boolean isFollowedByCrash = failure.includesCrash() && !failure.source().hasKernelStack();
+        boolean isFollowedByCrash = failure.includesCrashOrBreach() && !failure.source().hasKernelStack();
         if (!isFollowedByCrash) {
             return null;
         }
         Finding onBase = finding.findIn(base.run(finding.earlier(), finding.program(), /* profile= */ false));
-        if (onBase == null || onBase.failure().includesCrash()) {
+        if (onBase == null || onBase.failure().includesCrashOrBreach()) {
             return null;
         }
         // The outcome lists the wrong value first, and the crash second.

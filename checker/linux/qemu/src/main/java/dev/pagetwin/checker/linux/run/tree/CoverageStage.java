@@ -169,7 +169,7 @@ record CoverageStage(KernelPair pair) {
         return programs.stream()
                 .distinct()
                 .sorted(Comparator.comparing(
-                        program -> Runner.bootSettings(program.setup()).toString()))
+                        program -> Runner.bootSetup(program.setup()).toString()))
                 .toList();
     }
 

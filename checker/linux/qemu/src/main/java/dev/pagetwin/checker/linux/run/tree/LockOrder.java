@@ -88,7 +88,7 @@ final class LockOrder {
                 programs.add(space.programFollowedBy(space.readBackCalls()));
             }
         }
-        programs.removeIf(program -> !Runner.bootSettings(program.setup()).equals(DEFAULT_SETUP));
+        programs.removeIf(program -> !Runner.bootSetup(program.setup()).equals(DEFAULT_SETUP));
         return programs;
     }
 

@@ -36,7 +36,7 @@ record LockdepTests(UserTests userTests, SeriesResults earlier, KernelSummary su
     private void reportCrashesOfBase(KernelRun run) {
         // A known bug is one that the base has too.
         List<String> reportsOfBase = run.reportedBugs().stream()
-                .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrash())
+                .filter(bug -> bug.isKnown() && bug.finding().failure().includesCrashOrBreach())
                 .map(bug -> bug.finding().failure().title())
                 .distinct()
                 .toList();

@@ -37,7 +37,7 @@ record LitmusRunCounter(Worker worker, Variant variant, boolean sweepsDelay) {
         if (variant.program().setup().get(Arg.CPUS) > 1) {
             worker.count(Counter.ON_TWO_CPUS, 1);
         }
-        if (first != null && second != null && first.overlaps(second)) {
+        if (first != null && second != null && first.wasRunningAtStartOf(second)) {
             worker.count(Counter.OVERLAPPED, 1);
         }
     }

@@ -146,6 +146,6 @@ final class Measurement {
     private Map<String, Long> readAfter(int calls, Call observe) {
         return readings.computeIfAbsent(
                 program.firstCalls(calls).followedBy(List.of(observe)),
-                reading -> ObservedCounters.parse(run(reading).text(calls + 1)));
+                reading -> ObservedCounters.parse(run(reading).observedText(calls + 1)));
     }
 }

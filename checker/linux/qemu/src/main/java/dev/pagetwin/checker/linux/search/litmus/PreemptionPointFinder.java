@@ -69,7 +69,7 @@ public final class PreemptionPointFinder {
         if (realRun == null) {
             return null;
         }
-        int latency = kernel.measureInterruptLatency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+        int latency = kernel.measureInterruptLatency(Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
 
         Program prefixOnOneCpu = new Program(setup.with(Arg.CPUS, 1), earlier);
         // If no recorded run is possible, the real run stands in for it.
@@ -82,7 +82,7 @@ public final class PreemptionPointFinder {
 
     /** Times a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
     private static @Nullable Profile recordRun(Vm.Image image, Program prefix, Call call) {
-        Vm.Image recording = image.recordingFootprints();
+        Vm.Image recording = image.withFootprints();
         if (recording == null) {
             return null;
         }

@@ -37,8 +37,8 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
         Runner usualRunner = runs.worker().tested().runner();
         // An image describes how to boot a VM. Get one for the same kernel, with the plugin set to read kernel memory.
         // The plugin needs the layout of the kernel's structures. If that is not known yet, it comes from the BTF.
-        Vm.Image image = usualRunner.image().readingState(() -> readLayoutFromBtf(usualRunner));
-        if (!image.reads(Layout.Part.SWAP_SLOTS)) {
+        Vm.Image image = usualRunner.image().withStateReports(() -> readLayoutFromBtf(usualRunner));
+        if (!image.reportsStatePart(Layout.Part.SWAP_SLOTS)) {
             return;
         }
         // If the usual VM already reads the kernel's state, it is used. Otherwise a second VM is booted.
@@ -57,7 +57,7 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
      */
     private static Layout readLayoutFromBtf(Runner runner) {
         try {
-            return runner.image().remembered(Layout.class, () -> StockLayout.read(runner));
+            return runner.image().cachedPerKernel(Layout.class, () -> StockLayout.read(runner));
         } catch (Unsupported e) {
             // The values then stay unknown, and the report says so.
             return Layout.NONE;
@@ -100,7 +100,7 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
     private void storeValues(ObservedPage page, AbstractPage found, Vm.Image image) {
         Map<String, String> values = factsByPage.apply(page);
         values.put(RunOutcome.SWAP_COUNT, Integer.toString(found.swapCount()));
-        if (image.reads(Layout.Part.SAVED_TAGS)) {
+        if (image.reportsStatePart(Layout.Part.SAVED_TAGS)) {
             values.put(RunOutcome.SAVED_TAGS, found.has(AbstractPage.Flag.SAVED_TAGS) ? RunOutcome.YES : RunOutcome.NO);
         }
     }

@@ -149,7 +149,7 @@ final class SweepPhases {
             return "swept every shared access";
         }
         // A footprint is the memory that a call accesses. Recording it needs a kernel built from a source tree.
-        boolean cannotRecordAccesses = runner.image().recordingFootprints() == null;
+        boolean cannotRecordAccesses = runner.image().withFootprints() == null;
         return cannotRecordAccesses
                 ? "swept the unlocks; shared accesses need --tree"
                 : "swept only some shared accesses, since a call sleeps or makes too many";

@@ -100,7 +100,7 @@ final class KernelCexParser {
         int setupLine = linesRead;
         Call setup = Program.parse(setupText).setup();
         // All programs run in one boot, so they must agree on the settings that are fixed at boot.
-        if (before != null && !Runner.bootSettings(setup).equals(Runner.bootSettings(before.setup()))) {
+        if (before != null && !Runner.bootSetup(setup).equals(Runner.bootSetup(before.setup()))) {
             throw new IllegalArgumentException(
                     "found " + setup + ", expected cpus, kmem and ram as in the first setup");
         }

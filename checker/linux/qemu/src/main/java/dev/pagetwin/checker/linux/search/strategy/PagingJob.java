@@ -100,7 +100,7 @@ record PagingJob(List<Program> programs) implements Job {
             MeteredKernel base = worker.base();
             worker.count(Counter.CHECKED_FOR_PAGING, patched.whyAbandoned() == null ? 1 : 0);
             // A broken paging rule is "relative to the base": it counts only if the base does better. A crash is not.
-            if (base == null || failure == null || !failure.isRelativeToBase()) {
+            if (base == null || failure == null || !failure.countsOnlyIfAbsentFromBase()) {
                 worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
                 continue;
             }

@@ -91,7 +91,7 @@ final class PromisePrograms implements Source {
             boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().testsRefusal());
             if (hasCallToRefuse
-                    && worker.kernels().patch().isRunBy(outcome.trace().coverageAsCode())) {
+                    && worker.kernels().patch().isRunBy(outcome.trace().immutableCoverage())) {
                 LeakCheck.runAndCheck(worker, List.of(program));
             }
             worker.count(CounterGroup.PROMISE, promise.name(), outcome.judgedCalls());

@@ -103,7 +103,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
 
     /** Counts whether the two calls really overlapped, and whether the first call then overtook the second. */
     private void countOverlap(Race race, Trace.Completion first, Trace.Completion second) {
-        if (first.overlaps(second)) {
+        if (first.wasRunningAtStartOf(second)) {
             worker.count(Counter.OVERLAPPED, 1);
             if (race.calls().get(1).has(Arg.RESUME) && first.end() < second.end()) {
                 worker.count(Counter.PREEMPTED_TWICE, 1);

@@ -79,7 +79,7 @@ final class TransitionJudge {
     Outcome judgeOutcomeOnly(MadeCall call) {
         Outcome outcome = call.outcome;
         boolean mayRegress = Regression.needsRunOnBase(outcome, callNumber)
-                && worker.kernels().patch().isRunBy(outcome.trace().coverageAsCode());
+                && worker.kernels().patch().isRunBy(outcome.trace().immutableCoverage());
         Result result = judgeWithBaseIf(mayRegress, outcome);
         Result recorded = result == Result.PASSED ? Result.MISSED_PATCH : result;
         addToResult(call.transition.withResult(recorded), call.code, NO_DIGEST);

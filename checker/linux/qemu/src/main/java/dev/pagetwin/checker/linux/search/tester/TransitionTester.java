@@ -143,7 +143,7 @@ public final class TransitionTester {
         }
 
         Trace trace = outcome.trace();
-        Code code = hasNoCall ? trace.coverageAsCode() : trace.coverageOfCalls(callNumber, callNumber);
+        Code code = hasNoCall ? trace.immutableCoverage() : trace.coverageOfCalls(callNumber, callNumber);
         Reach patchPartsRun = Reach.of(worker.kernels().patch(), code, trace.branchesSincePause());
         int costInSteps = (int) (trace.instructionCount() / SearchBudget.STEP_INSTRUCTIONS);
         Transition transition = unjudgedTransition(move, after.program(), patchPartsRun, costInSteps);

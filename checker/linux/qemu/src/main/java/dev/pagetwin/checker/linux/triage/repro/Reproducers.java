@@ -186,10 +186,10 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
     private String execute(Vm vm) {
         // Each request to the VM runs one slice.
-        Trace slice = vm.execute(/* delay= */ 0);
+        Trace slice = vm.startExecutable(/* delay= */ 0);
         StringBuilder output = new StringBuilder(slice.allText());
         for (int i = 0; i < MAX_FURTHER_SLICES && isRunning(slice) && !stop.shouldStop(); i++) {
-            slice = vm.proceed();
+            slice = vm.continueExecutable();
             output.append(slice.allText());
         }
         return output.toString();

@@ -50,7 +50,7 @@ public record FakeKernel(List<FakeBug> bugs, int shift) implements Vm.Image {
     }
 
     @Override
-    public FakeKernel recordingFootprints() {
+    public FakeKernel withFootprints() {
         return this;
     }
 

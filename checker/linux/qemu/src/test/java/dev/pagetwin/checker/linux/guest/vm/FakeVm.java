@@ -434,13 +434,13 @@ public final class FakeVm implements Vm {
 
     /** A user's program is an mmap in its first slice, a munmap in its second, and then passes. */
     @Override
-    public Trace execute(int delay) {
+    public Trace startExecutable(int delay) {
         slices = 0;
         return new Trace();
     }
 
     @Override
-    public Trace proceed() {
+    public Trace continueExecutable() {
         Answer calls =
                 answerRun(Program.parse(slices++ == 0 ? "setup; mmap" : "setup; munmap"), false, Protocol.NO_CALL);
         Answer answer = new Answer();

@@ -239,7 +239,7 @@ public class SnapshotTest {
                 directory.resolve("plugin.so"),
                 binary.replace("tlb_destroy", "tlb_missing"),
                 StandardCharsets.ISO_8859_1);
-        VmConfig config = stock.on(
+        VmConfig config = stock.onHost(
                 new VmHost(host.sandbox(), host.qemu(), host.qemuVersion(), plugin), stock.image(), stock.initramfs());
         try (Vm vm = config.boot(RACE.setup())) {
             assertThat(vm.whyNoSnapshots()).startsWith("QEMU lacks the symbol tlb_missing");
