@@ -60,8 +60,7 @@ public final class Commands {
             CommandLine parser = new CommandLine(commandClass);
             parent.addSubcommand(parser);
             // Make the command's help list its options under headings.
-            Command command = parser.getCommand();
-            command.optionGroups().apply(parser);
+            parser.<Command>getCommand().optionGroups().apply(parser);
         }
         return !requested.isEmpty();
     }

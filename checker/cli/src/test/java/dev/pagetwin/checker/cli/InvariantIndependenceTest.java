@@ -82,7 +82,7 @@ class InvariantIndependenceTest {
                         .accessTargetWhere(usesHelper())
                         .check(ArchitectureTest.CLASSES.that(belongToAnyOf(Fork.class, Mmap.class))))
                 .hasMessageContainingAll(
-                        "Vma.inChild(", "Vma.copied(", "Machine.withPte(", "Zap.begin(", "Vma.<init>(");
+                        "Vma.inChild(", "Vma.forkCopiesPtes(", "Machine.withPte(", "Zap.begin(", "Vma.<init>(");
     }
 
     private static DescribedPredicate<JavaAccess<?>> usesHelper() {
