@@ -68,7 +68,7 @@ public enum LinuxRelease {
     private final String text;
     private final Set<String> lacking;
 
-    /** The names of the operations that {@link #lacking} mentions. They make {@link #takes} faster. */
+    /** The names of the operations that {@link #lacking} mentions. They make {@link #supports} faster. */
     private final Set<String> restrictedOperations;
 
     /** @param lacking the operations and argument values that the release lacks */
@@ -105,13 +105,13 @@ public enum LinuxRelease {
     }
 
     /** Whether this release has the operation, with these values of its arguments. */
-    public boolean takes(Op op) {
+    public boolean supports(Op op) {
         OpKind kind = Ops.kindOf(op);
         if (!restrictedOperations.contains(kind.name())) {
             return true;
         }
         return !lacking.contains(kind.name())
-                && kind.args().stream().noneMatch(arg -> lacking.contains(Preset.text(kind, arg, op)));
+                && kind.args().stream().noneMatch(arg -> lacking.contains(Preset.formatArgument(kind, arg, op)));
     }
 
     /** The preset restricted to the named release, or null if the release is unknown. */
@@ -126,11 +126,11 @@ public enum LinuxRelease {
         boolean hasSlotCache = original.slotCache() && !lacking.contains("flush-slot");
         Profile releaseProfile = new Profile(
                 original.save(), hasSlotCache, original.device(), original.scrub(), original.claim(), original.cpu());
-        Set<String> disabled = new HashSet<>(preset.frozen());
+        Set<String> disabled = new HashSet<>(preset.disabled());
         disabled.addAll(lacking);
         return new Preset(
                 preset.name() + "@" + text,
-                preset.theme(),
+                preset.description(),
                 preset.bounds().withProfile(releaseProfile),
                 preset.paths(),
                 Set.copyOf(disabled));

@@ -27,12 +27,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param name such as {@code tiny-swap} for a hand-written preset, or {@code swap+fork} for a preset that is generated
  *     from the features swap and fork
- * @param theme a one-line description
+ * @param description a one-line description
  * @param bounds the size
  * @param paths the enabled paths beyond {@link #CORE}
- * @param frozen the disabled operations, such as {@code munmap}, and argument values, such as {@code mmap len=2}
+ * @param disabled the disabled operations, such as {@code munmap}, and argument values, such as {@code mmap len=2}
  */
-public record Preset(String name, String theme, Bounds bounds, Set<String> paths, Set<String> frozen) {
+public record Preset(String name, String description, Bounds bounds, Set<String> paths, Set<String> disabled) {
     /** The kernel paths that are enabled by default: private memory, swap, fork. */
     public static final Set<String> CORE = Set.of(
             "mmap",
@@ -74,7 +74,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     // ---- what is enabled
 
     /** Whether a kernel path is enabled; some of its operations may still be disabled. */
-    public boolean isOn(String path) {
+    public boolean enablesPath(String path) {
         return CORE.contains(path)
                 || paths.contains(path)
                 || (path.equals(STORAGE) && !bounds.regions().isEmpty());
@@ -82,12 +82,12 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
 
     /** Whether an operation is enabled; some values of its arguments may still be disabled. */
     public boolean enables(OpKind kind) {
-        return !frozen.contains(kind.name()) && isOn(kind.path());
+        return !disabled.contains(kind.name()) && enablesPath(kind.path());
     }
 
     /** Whether an argument may have this value. */
     public boolean enables(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
-        return frozen.isEmpty() || !frozen.contains(disabledEntry(kind, arg, value));
+        return disabled.isEmpty() || !disabled.contains(disabledEntry(kind, arg, value));
     }
 
     /** The names of the enabled operations. */
@@ -107,7 +107,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     /** The arguments of which some values are disabled, such as {@code mmap len}. */
     public Set<String> restrictedArguments() {
         Set<String> arguments = new HashSet<>();
-        for (String entry : frozen) {
+        for (String entry : disabled) {
             int equals = entry.indexOf('=');
             if (equals >= 0) {
                 arguments.add(entry.substring(0, equals));
@@ -118,8 +118,8 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
 
     /** Whether pages are written to swap: anonymous pages by the path reclaim, or shmem pages by the path pageout. */
     public boolean swapsOut() {
-        boolean swapsAnonymousPages = !frozen.contains("reclaim.writeback");
-        return swapsAnonymousPages || (isOn("pageout") && !frozen.contains("pageout.writepage"));
+        boolean swapsAnonymousPages = !disabled.contains("reclaim.writeback");
+        return swapsAnonymousPages || (enablesPath("pageout") && !disabled.contains("pageout.writepage"));
     }
 
     /**
@@ -151,11 +151,11 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
 
     /** This preset with other bounds. */
     public Preset withBounds(Bounds value) {
-        return new Preset(name, theme, value, paths, frozen);
+        return new Preset(name, description, value, paths, disabled);
     }
 
     /** This preset with another model of CPU, under the same name. */
-    public Preset on(Cpu cpu) {
+    public Preset withCpu(Cpu cpu) {
         return withBounds(bounds.withProfile(bounds.profile().withCpu(cpu)));
     }
 
@@ -163,8 +163,8 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
      * This preset tied to one model of CPU. The name gets the CPU as a suffix: {@code contpte+zap} becomes
      * {@code contpte+zap@bbml3} for a CPU with break-before-make level 3.
      */
-    public Preset onlyOn(Cpu cpu) {
-        return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
+    public Preset restrictedToCpu(Cpu cpu) {
+        return new Preset(name + "@" + cpu.text(), description, bounds, paths, disabled).withCpu(cpu);
     }
 
     /**
@@ -180,14 +180,14 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
      * write that as the step's argument {@code race=}.
      */
     public Preset withoutRaces() {
-        Set<String> alsoRaces = new HashSet<>(frozen);
+        Set<String> alsoRaces = new HashSet<>(disabled);
         alsoRaces.add(Raced.ARGUMENT);
-        return new Preset(name, theme, bounds, paths, alsoRaces);
+        return new Preset(name, description, bounds, paths, alsoRaces);
     }
 
     /** Whether a search adds races to the steps. Races are modelled only for contpte. */
     public boolean hasRaces() {
-        return hasContpte() && !frozen.contains(Raced.ARGUMENT);
+        return hasContpte() && !disabled.contains(Raced.ARGUMENT);
     }
 
     private boolean hasContpte() {
@@ -221,19 +221,19 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
 
     // ---- how a disabled argument value is written
 
-    /** Formats the value that {@code op} has for one argument as an entry of {@link #frozen}: {@code mmap len=2}. */
-    public static String text(OpKind kind, OpKind.Arg arg, Op op) {
+    /** Formats the value that {@code op} has for one argument as an entry of {@link #disabled}: {@code mmap len=2}. */
+    public static String formatArgument(OpKind kind, OpKind.Arg arg, Op op) {
         return disabledEntry(kind, arg, arg.of(op));
     }
 
     private static String disabledEntry(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
-        return kind.name() + " " + arg.name() + "=" + text(value);
+        return kind.name() + " " + arg.name() + "=" + formatValue(value);
     }
 
     /**
-     * Formats an argument's value for {@link #frozen}: a boolean as yes or no, null as none, the rest in lower case.
+     * Formats an argument's value for {@link #disabled}: a boolean as yes or no, null as none, the rest in lower case.
      */
-    static String text(@Nullable Object value) {
+    static String formatValue(@Nullable Object value) {
         if (value instanceof Boolean b) {
             return b ? "yes" : "no";
         }

@@ -91,7 +91,7 @@ final class PresetGenerator {
     private static Set<String> unwantedOperations(Preset preset, Set<String> wanted) {
         Set<String> unwanted = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
-            if (preset.isOn(kind.path()) && !wanted.contains(kind.name())) {
+            if (preset.enablesPath(kind.path()) && !wanted.contains(kind.name())) {
                 unwanted.add(kind.name());
             }
         }

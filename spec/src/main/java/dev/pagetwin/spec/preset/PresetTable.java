@@ -69,7 +69,7 @@ final class PresetTable {
     private final Map<String, String> aliases = new HashMap<>();
 
     private final List<Preset> presets = new ArrayList<>();
-    private final List<String> twins = new ArrayList<>();
+    private final List<String> widenedNames = new ArrayList<>();
 
     private PresetTable() {}
 
@@ -89,12 +89,12 @@ final class PresetTable {
     }
 
     /** The names of the enlarged presets that {@code twins} lines define, such as {@code wide-3mms-swap+fork}. */
-    List<String> twins() {
-        return List.copyOf(twins);
+    List<String> widenedNames() {
+        return List.copyOf(widenedNames);
     }
 
     /** The name that an alias stands for; any other name stands for itself. */
-    String resolve(String name) {
+    String resolveAlias(String name) {
         return aliases.getOrDefault(name, name);
     }
 
@@ -109,7 +109,7 @@ final class PresetTable {
             String[] words = SPACES.split(line, 3);
             // The line is "twins PREFIX NAME, NAME...". Each name gets the prefix, such as wide-3mms-.
             for (String original : words[2].split(", ")) {
-                twins.add(words[1] + original);
+                widenedNames.add(words[1] + original);
             }
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
@@ -125,12 +125,12 @@ final class PresetTable {
     /** Applies an indented line to the preset above it. */
     private Preset withProperty(Preset preset, String key, String value) {
         return switch (key) {
-            case "about" -> new Preset(preset.name(), value, preset.bounds(), preset.paths(), preset.frozen());
-            case "on" -> new Preset(preset.name(), preset.theme(), preset.bounds(), paths(value), preset.frozen());
+            case "about" -> new Preset(preset.name(), value, preset.bounds(), preset.paths(), preset.disabled());
+            case "on" -> new Preset(preset.name(), preset.description(), preset.bounds(), paths(value), preset.disabled());
             case "off" ->
                 new Preset(
                         preset.name(),
-                        preset.theme(),
+                        preset.description(),
                         preset.bounds(),
                         preset.paths(),
                         disabled(value, preset.bounds()));
@@ -185,7 +185,7 @@ final class PresetTable {
     }
 
     /**
-     * Parses an {@code off} line to the set of what it disables ({@link Preset#frozen}). A group is replaced by its
+     * Parses an {@code off} line to the set of what it disables ({@link Preset#disabled}). A group is replaced by its
      * operations. An item such as {@code mmap len=1|3} becomes {@code mmap len=1} and {@code mmap len=3}.
      */
     private Set<String> disabled(String list, Bounds bounds) {

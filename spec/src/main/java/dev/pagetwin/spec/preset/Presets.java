@@ -76,7 +76,7 @@ public final class Presets {
     public static @Nullable Preset named(String name) {
         int suffixStart = name.lastIndexOf('@');
         if (suffixStart < 0) {
-            return namedWithoutSuffix(TABLE.resolve(name));
+            return namedWithoutSuffix(TABLE.resolveAlias(name));
         }
         Preset unrestricted = named(name.substring(0, suffixStart));
         if (unrestricted == null) {
@@ -90,7 +90,7 @@ public final class Presets {
         Cpu cpu = Cpu.named(suffix);
         if (cpu != null) {
             // A CPU can be chosen only once, and only for a preset with contpte.
-            return preset.runsOnAnyCpu() ? preset.onlyOn(cpu) : null;
+            return preset.runsOnAnyCpu() ? preset.restrictedToCpu(cpu) : null;
         }
         // The suffix is no CPU, so it must be a release. A preset can have only one release.
         boolean hasRelease = preset.name().contains("@linux");
@@ -127,7 +127,7 @@ public final class Presets {
     }
 
     /** Returns the preset of this name if there is one, and otherwise all members of the family of this name. */
-    public static List<Preset> family(String name) {
+    public static List<Preset> presetOrFamily(String name) {
         Preset exact = named(name);
         if (exact != null) {
             return List.of(exact);
@@ -146,7 +146,7 @@ public final class Presets {
             case "pairs" -> Features.pairs(pair -> true);
             case "core" -> Features.pairs(Presets::isCorePair);
             case "triples" -> Features.triples();
-            case Widening.FAMILY -> TABLE.twins().stream().map(Presets::get).toList();
+            case Widening.FAMILY -> TABLE.widenedNames().stream().map(Presets::get).toList();
             default ->
                 HAND_WRITTEN.stream().filter(preset -> preset.family().equals(family)).toList();
         };

@@ -82,7 +82,7 @@ final class TableText {
         List<String> disabledValues = listedValues;
         if (item.contains("!=")) {
             disabledValues = arg.domain(bounds).stream() // all values that the argument can have
-                    .map(Preset::text)
+                    .map(Preset::formatValue)
                     .filter(value -> !listedValues.contains(value))
                     .toList();
         }

@@ -77,11 +77,11 @@ public enum Widening {
             return null;
         }
         Bounds wider = widen(original.bounds());
-        Set<String> disabled = new HashSet<>(original.frozen());
+        Set<String> disabled = new HashSet<>(original.disabled());
         if (wider.vas() > original.bounds().vas()) { // the twin has gained a virtual page
             disabled.addAll(disabledAtSecondAddress(original));
         }
-        String description = original.theme() + ", and " + goal;
+        String description = original.description() + ", and " + goal;
         return new Preset(prefix + original.name(), description, wider, original.paths(), Set.copyOf(disabled));
     }
 
@@ -128,13 +128,13 @@ public enum Widening {
 
     private static boolean worksOnSecondPage(OpKind kind, Preset original) {
         // If mmap cannot make a tagged VMA, the second page needs mprotect to get one.
-        boolean needsMprotectForTags = original.frozen().contains("mmap mte=yes");
+        boolean needsMprotectForTags = original.disabled().contains("mmap mte=yes");
         return PATHS_OF_SECOND_PAGE.contains(kind.path())
                 || (needsMprotectForTags && kind.path().equals("mprotect"));
     }
 
     /** Whether a state has reached the {@link #goal}. */
-    public boolean isReachedIn(Machine m) {
+    public boolean goalIsReachedIn(Machine m) {
         return switch (this) {
             case TWO_SLOTS -> hasTwoPagesInSwap(m);
             case THREE_MMS -> m.mms().keys().size() >= 3;

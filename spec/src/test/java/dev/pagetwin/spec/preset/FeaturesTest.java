@@ -49,7 +49,7 @@ class FeaturesTest {
         assertThat(table.generate(List.of("one")).operations()).containsExactly("mmap", "store", "load");
         Preset pair = table.generate(List.of("one", "two"));
         assertThat(pair.operations()).containsExactly("mmap", "mremap");
-        assertThat(pair.frozen()).contains("mmap len=1", "mmap len=3").doesNotContain("mmap len=2");
+        assertThat(pair.disabled()).contains("mmap len=1", "mmap len=3").doesNotContain("mmap len=2");
         assertThat(List.of(pair.bounds().vas(), pair.bounds().pages())).containsExactly(3, 2);
         assertThat(table.generate(List.of("two", "three")).operations()).doesNotContain("stg");
         assertThat(table.generate(List.of("one", "two", "three")).operations()).contains("stg");
@@ -73,7 +73,7 @@ class FeaturesTest {
     @Test
     void eachPairIsAPresetOrHasAReason() {
         int features = Features.ALL.size();
-        assertThat(Presets.family("pairs").size() + Features.incompatiblePairs().size())
+        assertThat(Presets.presetOrFamily("pairs").size() + Features.incompatiblePairs().size())
                 .isEqualTo(features * (features - 1) / 2);
         assertThat(Presets.named("contpte+shmem")).isNull();
         assertThat(Features.conflict(List.of("shmem", "fork", "contpte"))).contains("no large folios in shmem");

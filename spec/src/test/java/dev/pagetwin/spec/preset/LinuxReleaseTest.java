@@ -19,7 +19,7 @@ final class LinuxReleaseTest {
     void aReleaseDisablesExactlyTheOperationsThatItLacks(LinuxRelease release) {
         Preset real = Objects.requireNonNull(Presets.named("real"));
         Preset held = Objects.requireNonNull(Presets.named("real@" + release.text()));
-        List<Op> taken = operations(real).stream().filter(release::takes).toList();
+        List<Op> taken = operations(real).stream().filter(release::supports).toList();
         assertThat(operations(held))
                 .isEqualTo(taken)
                 .hasSizeLessThan(operations(real).size());
@@ -27,15 +27,15 @@ final class LinuxReleaseTest {
 
     @Test
     void onlySomeReleasesHaveASwapSlotCache() {
-        assertThat(Presets.family("tiny@linux-7.3"))
+        assertThat(Presets.presetOrFamily("tiny@linux-7.3"))
                 .noneMatch(held -> held.bounds().profile().slotCache());
-        assertThat(Presets.family("tiny@linux-6.12"))
+        assertThat(Presets.presetOrFamily("tiny@linux-6.12"))
                 .anyMatch(held -> held.bounds().profile().slotCache());
     }
 
     @Test
     void anUnknownReleaseIsNoPreset() {
-        assertThat(Presets.family("tiny-sync@linux-5.4")).isEmpty();
-        assertThat(Presets.family("tiny@linux-5.4")).isEmpty();
+        assertThat(Presets.presetOrFamily("tiny-sync@linux-5.4")).isEmpty();
+        assertThat(Presets.presetOrFamily("tiny@linux-5.4")).isEmpty();
     }
 }

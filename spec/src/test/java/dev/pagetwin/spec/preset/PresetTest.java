@@ -74,7 +74,7 @@ class PresetTest {
     @Test
     void noTwoPresetsAreTheSameMachine() {
         Set<Object> machines = new HashSet<>();
-        Presets.HAND_WRITTEN.forEach(p -> machines.add(List.of(p.bounds(), p.paths(), p.frozen())));
+        Presets.HAND_WRITTEN.forEach(p -> machines.add(List.of(p.bounds(), p.paths(), p.disabled())));
         assertThat(machines).hasSameSizeAs(Presets.HAND_WRITTEN);
     }
 
@@ -86,15 +86,15 @@ class PresetTest {
             for (int i = 0; i < Ops.KINDS.size(); i++) {
                 sizes.put(Ops.KINDS.get(i).name(), alphabet.get(i).size());
             }
-            for (String text : preset.frozen()) {
+            for (String text : preset.disabled()) {
                 String kind = text.split(" ")[0];
-                Set<String> others = new HashSet<>(preset.frozen());
+                Set<String> others = new HashSet<>(preset.disabled());
                 Ops.KINDS.stream()
                         .map(OpKind::name)
                         .filter(name -> !name.equals(kind))
                         .forEach(others::add);
                 others.remove(text);
-                Preset without = new Preset(preset.name(), preset.theme(), preset.bounds(), preset.paths(), others);
+                Preset without = new Preset(preset.name(), preset.description(), preset.bounds(), preset.paths(), others);
                 assertThat(sizes.get(kind))
                         .as(text)
                         .isLessThan(operations(without.alphabet()).size());
@@ -125,10 +125,10 @@ class PresetTest {
         boolean off = Preset.OPTIONAL_PATHS.contains(kind.path()) && !preset.paths().contains(kind.path());
         boolean unmanaged =
                 kind.path().equals(Preset.STORAGE) && preset.bounds().regions().isEmpty();
-        if (off || unmanaged || preset.frozen().contains(kind.name())) {
+        if (off || unmanaged || preset.disabled().contains(kind.name())) {
             return op -> true;
         }
-        if (preset.frozen().stream().noneMatch(text -> text.startsWith(kind.name() + " "))) {
+        if (preset.disabled().stream().noneMatch(text -> text.startsWith(kind.name() + " "))) {
             return op -> false;
         }
         return op -> isFrozen(preset, kind, op.toString());
@@ -140,7 +140,7 @@ class PresetTest {
                 .replace("=false", "=no")
                 .replace("=null", "=none");
         String[] args = text.substring(text.indexOf('[') + 1, text.length() - 1).split(", ");
-        return Stream.of(args).anyMatch(arg -> preset.frozen().contains(kind.name() + " " + arg));
+        return Stream.of(args).anyMatch(arg -> preset.disabled().contains(kind.name() + " " + arg));
     }
 
     @Test
@@ -190,7 +190,7 @@ class PresetTest {
 
     @Test
     void eachPresetHasItsOwnDescription() {
-        assertThat(Presets.HAND_WRITTEN.stream().map(Preset::theme).toList())
+        assertThat(Presets.HAND_WRITTEN.stream().map(Preset::description).toList())
                 .doesNotHaveDuplicates()
                 .noneMatch(String::isBlank);
     }
@@ -203,11 +203,11 @@ class PresetTest {
         for (String a : paths) {
             for (String b : paths) {
                 List<Preset> withBoth = Presets.HAND_WRITTEN.stream()
-                        .filter(p -> p.isOn(a) && p.isOn(b))
+                        .filter(p -> p.enablesPath(a) && p.enablesPath(b))
                         .toList();
                 assertThat(paths)
                         .as("with %s and %s", a, b)
-                        .allMatch(c -> withBoth.stream().anyMatch(p -> p.isOn(c)));
+                        .allMatch(c -> withBoth.stream().anyMatch(p -> p.enablesPath(c)));
             }
         }
     }
@@ -255,13 +255,13 @@ class PresetTest {
 
     @Test
     void aFamilyIsAllPresetsWithItsPrefix() {
-        List<Preset> tiny = Presets.family("tiny");
+        List<Preset> tiny = Presets.presetOrFamily("tiny");
         assertThat(tiny).hasSizeGreaterThan(1).allMatch(p -> p.name().startsWith("tiny-"));
         assertThat(tiny)
                 .containsExactlyElementsOf(Presets.HAND_WRITTEN.stream()
                         .filter(p -> p.name().startsWith("tiny-"))
                         .toList());
-        assertThat(Presets.family("small"))
+        assertThat(Presets.presetOrFamily("small"))
                 .allMatch(p -> p.family().equals("small"))
                 .isNotEmpty();
     }
@@ -270,15 +270,15 @@ class PresetTest {
     void aPresetsNameSelectsOnlyThatPreset() {
         for (Preset preset : Presets.HAND_WRITTEN) {
             assertThat(Presets.named(preset.name())).isSameAs(preset);
-            assertThat(Presets.family(preset.name())).containsExactly(preset);
+            assertThat(Presets.presetOrFamily(preset.name())).containsExactly(preset);
         }
     }
 
     @Test
     void anUnknownNameIsNoPresetAndNoFamily() {
         assertThat(Presets.named("nonsense")).isNull();
-        assertThat(Presets.family("nonsense")).isEmpty();
+        assertThat(Presets.presetOrFamily("nonsense")).isEmpty();
         assertThat(Presets.named("tiny")).as("a family is not a preset").isNull();
-        assertThat(Presets.family("tiny-")).isEmpty();
+        assertThat(Presets.presetOrFamily("tiny-")).isEmpty();
     }
 }

@@ -15,7 +15,7 @@ class WideningTest {
 
     @Test
     void eachTwinHasEveryStepOfItsOriginal() {
-        List<Preset> twins = Presets.family("wide");
+        List<Preset> twins = Presets.presetOrFamily("wide");
         assertThat(twins).hasSizeGreaterThanOrEqualTo(50).doesNotHaveDuplicates();
         for (Preset twin : twins) {
             Preset original = Presets.get(Widening.originalName(twin.name()));
@@ -32,7 +32,7 @@ class WideningTest {
 
     @Test
     void anAddedAddressOnlyGetsAPageAndSwapsIt() {
-        assertThat(Presets.get("wide-2slots-zap+adi").frozen())
+        assertThat(Presets.get("wide-2slots-zap+adi").disabled())
                 .contains("stg va=v1", "munmap va=v1", "munmap len=2", "mmap len=2")
                 .doesNotContain("mmap va=v1", "fault va=v1", "reclaim.unmap va=v1", "swap-in.lookup va=v1");
     }
@@ -54,6 +54,6 @@ class WideningTest {
                 "wide-3mms-"
             })
     void thereIsNoTwinWhereTheRuleDoesNotApply(String name) {
-        assertThat(Presets.family(name)).isEmpty();
+        assertThat(Presets.presetOrFamily(name)).isEmpty();
     }
 }

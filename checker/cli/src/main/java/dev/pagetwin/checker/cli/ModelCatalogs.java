@@ -45,7 +45,7 @@ final class ModelCatalogs {
         List<String> disabled = PresetEntryJson.disabledOperations(preset);
         return List.of(
                 preset.name(),
-                preset.theme(),
+                preset.description(),
                 CexPrinter.formatBounds(preset.bounds()) + " "
                         + CexPrinter.formatProfile(preset.bounds().profile()),
                 "enabled: " + String.join(", ", preset.operations()),

@@ -23,7 +23,7 @@ record PresetEntryJson(
     static PresetEntryJson of(Preset preset) {
         return new PresetEntryJson(
                 preset.name(),
-                preset.theme(),
+                preset.description(),
                 boundsByName(preset.bounds()),
                 settingsByName(preset.bounds().profile()),
                 disabledOperations(preset));
@@ -69,6 +69,6 @@ record PresetEntryJson(
 
     /** The operations that the preset disables, sorted. */
     static List<String> disabledOperations(Preset preset) {
-        return preset.frozen().stream().sorted().toList();
+        return preset.disabled().stream().sorted().toList();
     }
 }

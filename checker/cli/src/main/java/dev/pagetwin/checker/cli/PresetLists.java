@@ -79,9 +79,9 @@ final class PresetLists {
                 "presets, the triples, and the pairs with swap, tag-storage, contpte or fork.",
                 "pagetwin list presets NAME shows a preset or a family in full.");
         // "core" is not added, since its presets are among the pairs.
-        List<Preset> presets = new ArrayList<>(Presets.family("pairs"));
-        presets.addAll(Presets.family("triples"));
-        presets.addAll(Presets.family("wide"));
+        List<Preset> presets = new ArrayList<>(Presets.presetOrFamily("pairs"));
+        presets.addAll(Presets.presetOrFamily("triples"));
+        presets.addAll(Presets.presetOrFamily("wide"));
         presets.addAll(Presets.HAND_WRITTEN);
         return new Catalog(lines, presets.stream().map(PresetEntryJson::of).toList());
     }

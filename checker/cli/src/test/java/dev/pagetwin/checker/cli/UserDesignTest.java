@@ -80,7 +80,7 @@ class UserDesignTest {
     }
 
     private static String firstFailure(Class<?> type) throws DesignException {
-        Preset preset = Presets.family("tiny-swap").get(0);
+        Preset preset = Presets.presetOrFamily("tiny-swap").get(0);
         RandomSearch search = new RandomSearch(preset, UserDesign.of(type), Compare.STATE);
         return Objects.requireNonNull(search.run(1, Limit.ofSteps(10_000), Progress.NONE))
                 .divergence()

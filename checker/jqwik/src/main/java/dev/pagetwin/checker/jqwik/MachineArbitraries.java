@@ -93,7 +93,7 @@ final class MachineArbitraries {
     static Arbitrary<Preset> variants(Preset preset, Design design) {
         Arbitrary<Preset> variants = Arbitraries.of(PresetVariants.forRandomRuns(preset, design));
         return Combinators.combine(variants, Arbitraries.of(design.cpus()))
-                .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
+                .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.withCpu(cpu) : variant);
     }
 
     /**

@@ -104,7 +104,7 @@ class RareHistoriesTest {
                         .map(PlannedRun::preset))
                 .filteredOn(preset -> !preset.features().isEmpty())
                 .anyMatch(preset ->
-                        preset.paths().equals(Preset.OPTIONAL_PATHS) && preset.frozen().isEmpty())
+                        preset.paths().equals(Preset.OPTIONAL_PATHS) && preset.disabled().isEmpty())
                 .anyMatch(preset -> !preset.paths().equals(Preset.OPTIONAL_PATHS));
     }
 

@@ -47,7 +47,7 @@ final class PerSlotStoreInC extends StoreInC {
      */
     static boolean passesTrial(SourceCompiler compiler) {
         // Take the machine size (processes, pages, slots) of a predefined test configuration.
-        Bounds bounds = Presets.family("fork+swapoff").get(0).bounds();
+        Bounds bounds = Presets.presetOrFamily("fork+swapoff").get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(compiler);
         // Run the specification beside the Java implementation, with the C code as its tag store.
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, RunObserver.NONE);

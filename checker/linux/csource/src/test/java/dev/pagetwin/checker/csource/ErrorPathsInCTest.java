@@ -87,7 +87,7 @@ class ErrorPathsInCTest {
     }
 
     private static Divergence search(SourceDesign design) {
-        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.family("swap"), List.of());
+        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.presetOrFamily("swap"), List.of());
         RandomSearch.FailingRun found =
                 new RandomSearch(schedule, BatchWorkers.threads(1)).run(0, Limit.ofSteps(20_000), Progress.NONE);
         return found == null ? null : found.divergence();

@@ -108,7 +108,7 @@ public final class DesignPresets {
             expanded.add(preset);
             if (preset.runsOnAnyCpu()) {
                 // The preset itself covers the first CPU model. onlyOn() returns a copy for another model.
-                design.cpus().stream().skip(1).map(preset::onlyOn).forEach(expanded::add);
+                design.cpus().stream().skip(1).map(preset::restrictedToCpu).forEach(expanded::add);
             }
         }
         return expanded;

@@ -61,7 +61,7 @@ public final class PresetSelection {
         }
         List<Preset> presets = new ArrayList<>();
         for (String name : names) {
-            List<Preset> family = Presets.family(name);
+            List<Preset> family = Presets.presetOrFamily(name);
             presets.addAll(family.isEmpty() ? List.of(presetNamed(optionName, name)) : family);
         }
         return presets.stream().distinct().toList();

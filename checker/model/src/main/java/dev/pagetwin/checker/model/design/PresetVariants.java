@@ -59,7 +59,7 @@ public final class PresetVariants {
         Bounds bounds = withAllTags(preset, GRANULES_4K, RANDOM_DATA_VALUES).bounds();
         Set<String> paths = new HashSet<>(preset.paths());
         paths.addAll(Set.of("tag-range", "tag-heap"));
-        return new Preset(preset.name(), preset.theme(), bounds, paths, preset.frozen());
+        return new Preset(preset.name(), preset.description(), bounds, paths, preset.disabled());
     }
 
     /** Returns a slightly larger variant of the preset, which has every operation and all tag values. */
@@ -75,7 +75,7 @@ public final class PresetVariants {
         Bounds wider =
                 bounds.withOffsets(shmemFilePages).withPages(frames).withSizes(processes, virtualPages, swapSlots);
         // Enable all optional groups of operations, and disable no single operation.
-        return new Preset(preset.name(), preset.theme(), wider, /* paths= */ Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
+        return new Preset(preset.name(), preset.description(), wider, /* paths= */ Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
     }
 
     /**
@@ -92,10 +92,10 @@ public final class PresetVariants {
             return adapted;
         }
         // A preset's "frozen" set names what no step may use, such as "stg tag=7".
-        Set<String> frozen = new HashSet<>(preset.frozen());
+        Set<String> frozen = new HashSet<>(preset.disabled());
         frozen.addAll(middleTagsAndEarlyGranules());
         Bounds bounds = withAllTags(adapted, GRANULES, /* minDataValues= */ 1).bounds();
-        return new Preset(preset.name(), preset.theme(), bounds, preset.paths(), frozen);
+        return new Preset(preset.name(), preset.description(), bounds, preset.paths(), frozen);
     }
 
     /** For each operation, names the tags 1 to 14, and all granules but the last. */

@@ -102,7 +102,7 @@ final class HarmSearch {
                 .map(OpKind::name)
                 .collect(Collectors.toSet());
         // Switch on all optional groups, and then take the disabled operations out again.
-        return new Preset(preset.name(), preset.theme(), cex.bounds(), Preset.OPTIONAL_PATHS, disabled);
+        return new Preset(preset.name(), preset.description(), cex.bounds(), Preset.OPTIONAL_PATHS, disabled);
     }
 
     /** Replays the counterexample, and then takes random steps until one does harm or there are no more. */

@@ -147,7 +147,7 @@ final class ContpteExpander extends MachineExpander {
     /** Whether the racing access sets a bit in the PTE. A store does; a load does only if young bits get cleared. */
     private boolean setsBit(PteRace race) {
         return race.access() == RacingAccess.STORE
-                || (race.access() == RacingAccess.LOAD && settings.preset().isOn("age"));
+                || (race.access() == RacingAccess.LOAD && settings.preset().enablesPath("age"));
     }
 
     /** Runs an operation once for each moment at which the other CPU's access could happen. */

@@ -195,7 +195,7 @@ public record ExplorationResult(
                 continue;
             }
             for (OpKind.Arg arg : kind.args()) {
-                String argumentWithValue = Preset.text(kind, arg, opCount.op());
+                String argumentWithValue = Preset.formatArgument(kind, arg, opCount.op());
                 counts.merge(argumentWithValue, opCount.count(), Long::sum);
             }
         }

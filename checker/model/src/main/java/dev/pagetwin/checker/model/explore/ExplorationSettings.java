@@ -66,11 +66,11 @@ public record ExplorationSettings(
     }
 
     /**
-     * Whether the preset singles out a frame. {@link Preset#frozen} lists what the preset disables, and an entry such
+     * Whether the preset singles out a frame. {@link Preset#disabled} lists what the preset disables, and an entry such
      * as {@code fault page=p1} disables an operation for only one frame.
      */
     private static boolean namesFrames(Preset preset) {
-        return preset.frozen().stream().anyMatch(entry -> entry.matches(".*=p\\d+"));
+        return preset.disabled().stream().anyMatch(entry -> entry.matches(".*=p\\d+"));
     }
 
     /** A copy with another {@link #wantedFailures}. */

@@ -61,7 +61,7 @@ final class InvariantCoverage {
     /** Updates the counters for the state that was last passed to {@link #invariantsBrokenIn}. */
     void countState(Machine m, Sink sink) {
         countIf(featuresOnOnePage.happensIn(m), CoverageCounters.FEATURES_TOGETHER, sink);
-        countIf(widening != null && widening.isReachedIn(m), CoverageCounters.WIDENING_GOAL_MET, sink);
+        countIf(widening != null && widening.goalIsReachedIn(m), CoverageCounters.WIDENING_GOAL_MET, sink);
         for (int i = 0; i < preconditionsBefore.length; i++) {
             boolean preconditionHeld = stateOracle.preconditionHits(i) > preconditionsBefore[i];
             // The counters of the invariants come first, so an invariant's index is also the index of its counter.

@@ -66,7 +66,7 @@ final class RacedStepRunner {
         this.judge = judge;
         this.readerCheck = new LocklessReaderCheck(search, judge);
         this.presetHasRaces = search.settings().preset().hasRaces();
-        this.loadsSetAccessFlag = search.settings().preset().isOn("age");
+        this.loadsSetAccessFlag = search.settings().preset().enablesPath("age");
     }
 
     /** Call this before the first step from each state, while the kernel is still in the loaded state. */

@@ -21,6 +21,6 @@ record CpuChooser(Design design, boolean varies) {
         }
         Cpu supported = random.pick(design.cpus());
         boolean managesDirty = !random.oneIn(SOFTWARE_DIRTY_ONE_IN);
-        return preset.on(new Cpu(supported.bbmLevel(), managesDirty));
+        return preset.withCpu(new Cpu(supported.bbmLevel(), managesDirty));
     }
 }

@@ -59,7 +59,7 @@ public final class ExploreTable {
             String verdict = ModelVerdicts.judge(new Gaps(name, "interrupted")).text();
             text.append(notExplored(name, verdict));
         }
-        boolean exploredAllPairs = Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()));
+        boolean exploredAllPairs = Presets.presetOrFamily("pairs").stream().allMatch(pair -> explored.contains(pair.name()));
         if (exploredAllPairs) {
             for (List<String> pair : Features.incompatiblePairs()) {
                 text.append(notExplored(String.join("+", pair), "SKIP: " + Features.conflict(pair)));

@@ -107,7 +107,7 @@ class BugsExploredTest {
     void aTraceIsSimplifiedWithinItsPreset() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
         Preset whole = Presets.get("fork+zap");
-        Set<String> frozen = new HashSet<>(whole.frozen());
+        Set<String> frozen = new HashSet<>(whole.disabled());
         frozen.add("fault page=p0");
         Preset preset = new Preset(whole.name(), "not the simplest frame", whole.bounds(), whole.paths(), frozen);
         List<Op> failing = Exploration.run(

@@ -34,7 +34,7 @@ class ExploreReportTest {
 
     /** A preset that enables the later steps of swapoff, but not swapoff itself. */
     private static Preset boastful() {
-        Set<String> frozen = new HashSet<>(UNMAP.frozen());
+        Set<String> frozen = new HashSet<>(UNMAP.disabled());
         frozen.removeAll(Set.of("swapon", "swapoff.finish"));
         return new Preset("tiny-boast", "claims more than happens", UNMAP.bounds(), frozen);
     }
@@ -94,7 +94,7 @@ class ExploreReportTest {
         assertThat(report(twin, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
                         .verdict())
                 .isEqualTo(Verdict.PASS);
-        Set<String> frozen = new HashSet<>(twin.frozen());
+        Set<String> frozen = new HashSet<>(twin.disabled());
         frozen.add("stg");
         Preset equalPages = new Preset(twin.name(), "equal pages", twin.bounds(), frozen);
         assertThat(report(equalPages, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
@@ -120,7 +120,7 @@ class ExploreReportTest {
         assertThat(report(whole, /* strict= */ false, ExplorationSettings.NO_DEPTH_LIMIT)
                         .verdict())
                 .isEqualTo(Verdict.PASS);
-        Set<String> frozen = new HashSet<>(whole.frozen());
+        Set<String> frozen = new HashSet<>(whole.disabled());
         frozen.add("reclaim.add-to-swap");
         ExploreReport report = report(
                 new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen),

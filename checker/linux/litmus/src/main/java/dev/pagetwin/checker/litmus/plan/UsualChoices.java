@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 public record UsualChoices(Predicate<Op> kernelHasOperation, boolean isLinux73) implements KernelChoices {
     /** The operations and the policy of a release. */
     public static UsualChoices of(LinuxRelease release) {
-        return new UsualChoices(release::takes, release == LinuxRelease.LINUX_7_3);
+        return new UsualChoices(release::supports, release == LinuxRelease.LINUX_7_3);
     }
 
     @Override

@@ -42,8 +42,8 @@ final class ReleaseChoice {
     /** Whether the release can perform the operation. This forces the choice only if one of the two cannot. */
     boolean hasOperation(Op op) {
         for (LinuxRelease release : RELEASES) {
-            if (!release.takes(op)) {
-                return chooseOnce().takes(op);
+            if (!release.supports(op)) {
+                return chooseOnce().supports(op);
             }
         }
         return true;

@@ -57,7 +57,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 boolean isLowestOrHighestLevel = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
                 boolean isWorthTheCost = ptesPerBlock < PTES_PER_REAL_BLOCK || isLowestOrHighestLevel;
                 if (cpu.managesDirty() && isWorthTheCost) {
-                    Preset preset = preset(ptesPerBlock).on(cpu);
+                    Preset preset = preset(ptesPerBlock).withCpu(cpu);
                     callsOfEachRun(ptesPerBlock).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
                 }
             }

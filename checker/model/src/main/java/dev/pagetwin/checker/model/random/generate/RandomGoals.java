@@ -110,7 +110,7 @@ final class RandomGoals extends KernelGoals {
         if (!hasTagsEnabled(m, mm, va) && random.oneIn(3)) {
             return enableTagsAndWrite(m, mm, va);
         }
-        if (m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
+        if (m.folio(page).large() && preset.enablesPath("split") && random.oneIn(3)) {
             // Give one page tags first, to test that the split keeps each page's own tags and flags.
             return perhapsTagOnePage(m, mm, va)
                     .then(split(m.head(page), m.folio(page).order()));
@@ -124,7 +124,7 @@ final class RandomGoals extends KernelGoals {
         if (random.oneIn(3)) {
             return readOrWrite(mm, va);
         }
-        if (!preset.swapsOut() || (preset.isOn("migrate") && random.oneIn(3))) {
+        if (!preset.swapsOut() || (preset.enablesPath("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
         return swapOut(page, () -> failAllocationSometimes(m.bounds()));
@@ -186,12 +186,12 @@ final class RandomGoals extends KernelGoals {
      */
     Goal perhapsMakePtesCleanAndOld(MmId mm, Va va) {
         boolean hasContpte = preset.bounds().cont() > 1;
-        if (!hasContpte || !preset.isOn("batch") || random.nextBoolean()) {
+        if (!hasContpte || !preset.enablesPath("batch") || random.nextBoolean()) {
             return Goal.REACHED;
         }
         Goal clean = goalOfOneStep(new Batch.Free(mm, va));
         // Sometimes touch the page afterwards, so that its PTE is clean but young.
-        return preset.isOn("age") && random.oneIn(4) ? clean.then(goalOfOneStep(new Age.Touch(mm, va))) : clean;
+        return preset.enablesPath("age") && random.oneIn(4) ? clean.then(goalOfOneStep(new Age.Touch(mm, va))) : clean;
     }
 
     /** Stores tags and perhaps data, if the page is writable. */
@@ -241,7 +241,7 @@ final class RandomGoals extends KernelGoals {
                 return inTagStorage;
             }
         }
-        int largestOrder = preset.isOn("large") ? m.bounds().order() : 0;
+        int largestOrder = preset.enablesPath("large") ? m.bounds().order() : 0;
         int firstOrderTried = random.oneIn(3) ? random.nextInt(largestOrder + 1) : largestOrder;
         for (int order = firstOrderTried; order > 0; order--) {
             if (largeFault(m, mm, va, order) instanceof Large.Fault fault) {
@@ -271,7 +271,7 @@ final class RandomGoals extends KernelGoals {
     private @Nullable Op maybeWaitForTagStorage(Machine m, Large.Fault fault) {
         Pfn page = fault.page();
         boolean hasDynamicTagStorage = m.hasDynamicTagStorage();
-        if (page == null || !hasDynamicTagStorage || !preset.isOn("tagged-alloc") || random.nextBoolean()) {
+        if (page == null || !hasDynamicTagStorage || !preset.enablesPath("tagged-alloc") || random.nextBoolean()) {
             return fault;
         }
         // Prefer the allocation that waits. If the state does not allow it, take the ordinary fault.
@@ -281,7 +281,7 @@ final class RandomGoals extends KernelGoals {
     /** Whether the next step of a call handles all PTEs of a large folio at once. It mostly does. */
     @Override
     protected boolean batchesPtes() {
-        return preset.isOn("batch") && !random.oneIn(8);
+        return preset.enablesPath("batch") && !random.oneIn(8);
     }
 
     @Override

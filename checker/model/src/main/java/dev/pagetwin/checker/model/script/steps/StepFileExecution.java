@@ -36,7 +36,7 @@ final class StepFileExecution {
     StepFileExecution(String file, @Nullable LinuxRelease release, LiveRun run) {
         this.file = file;
         this.release = release;
-        this.inRelease = release == null ? op -> true : release::takes;
+        this.inRelease = release == null ? op -> true : release::supports;
         this.run = run;
     }
 
@@ -72,7 +72,7 @@ final class StepFileExecution {
 
     private void requirePossible(WrittenStep step, Op op) {
         LinuxRelease linux = release;
-        if (linux != null && !linux.takes(op)) {
+        if (linux != null && !linux.supports(op)) {
             throw impossible(step, OpText.of(op) + " is not possible: " + linux.text() + " has no such step");
         }
         // The reason is null if the specification allows the step. A line may also expect a rejection as its result.

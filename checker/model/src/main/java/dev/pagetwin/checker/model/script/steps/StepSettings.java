@@ -139,7 +139,7 @@ final class StepSettings {
 
     private static boolean hasSlotCache(LinuxRelease release) {
         // A release has a slot cache if it has the step that flushes one.
-        return release.takes(new FlushSlot(SlotId.of(0)));
+        return release.supports(new FlushSlot(SlotId.of(0)));
     }
 
     /** Whether the file says anything about the size of the machine. */

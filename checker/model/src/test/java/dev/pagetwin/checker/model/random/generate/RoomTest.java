@@ -61,7 +61,7 @@ class RoomTest {
     @Tag("slow")
     void aCallThatGoesPteByPteFailsHalfWayWhileAPageIsInSwap(String path, String step) {
         Predicate<Preset> hasRoom = preset -> preset.bounds().vas() > 1
-                && !preset.frozen().contains(path)
+                && !preset.disabled().contains(path)
                 && (Preset.CORE.contains(path) || preset.paths().contains(path));
         assertThat(happens(
                         hasRoom,

@@ -39,7 +39,7 @@ class WithdrawnOperationTest {
         "large-reuse, large-untagged, store on read-only anon: +large"
     })
     void findsTheDifference(String withdrawn, String workload, String title) {
-        Predicate<Op> release = LinuxRelease.LINUX_7_3::takes;
+        Predicate<Op> release = LinuxRelease.LINUX_7_3::supports;
         assertThat(newDifferences(workload, release)).isEmpty();
         assertThat(newDifferences(
                         workload, release.and(op -> !Ops.kindOf(op).name().equals(withdrawn))))
