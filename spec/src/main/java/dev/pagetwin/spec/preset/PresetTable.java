@@ -118,7 +118,7 @@ final class PresetTable {
             presets.add(withProperty(current, words[0], words[1]));
         } else {
             String[] row = SPACES.split(line);
-            presets.add(new Preset(row[0], /* theme= */ "", bounds(row), /* frozen= */ Set.of()));
+            presets.add(new Preset(row[0], /* description= */ "", bounds(row), /* disabled= */ Set.of()));
         }
     }
 

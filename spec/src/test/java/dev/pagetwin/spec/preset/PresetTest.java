@@ -120,7 +120,7 @@ class PresetTest {
                 });
     }
 
-    /** Decides from an operation's text whether it is frozen, independently of the preset's own code. */
+    /** Decides from an operation's text whether it is disabled, independently of the preset's own code. */
     private static Predicate<Op> frozen(Preset preset, OpKind kind) {
         boolean off = Preset.OPTIONAL_PATHS.contains(kind.path()) && !preset.paths().contains(kind.path());
         boolean unmanaged =

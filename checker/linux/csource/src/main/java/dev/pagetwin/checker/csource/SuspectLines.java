@@ -109,7 +109,7 @@ final class SuspectLines {
     private void runRandomTests() {
         // Generate steps of all kinds: the optional kernel paths are enabled, and no step is excluded.
         Generator generator =
-                new Generator(new Preset("any", "all operations", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of()));
+                new Generator(new Preset("any", "all operations", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of()));
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {
             Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);
             Generator.RandomRun steps = generator.randomRun(seed);

@@ -66,10 +66,10 @@ public final class EarlyFailures {
         // The shrinker needs a preset. Make one with the failure's bounds, in which no operation is disabled.
         Preset preset = new Preset(
                 PLACEHOLDER_NAME,
-                /* theme= */ "the bounds of a failure",
+                /* description= */ "the bounds of a failure",
                 bug.bounds(),
                 /* paths= */ Preset.OPTIONAL_PATHS,
-                /* frozen= */ Set.of());
+                /* disabled= */ Set.of());
         RandomSearch.FailingRun found =
                 new RandomSearch.FailingRun(preset, bug.run().ops(), bug.run().failure());
         Counterexample cex = Watchdog.watch(() -> new RandomFailureShrinker(context.seed(), context.stop())

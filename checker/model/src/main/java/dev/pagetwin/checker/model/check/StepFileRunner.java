@@ -141,10 +141,10 @@ public final class StepFileRunner {
         // allows every operation.
         Preset preset = new Preset(
                 /* name= */ String.valueOf(path.getFileName()),
-                /* theme= */ path.toString(),
+                /* description= */ path.toString(),
                 run.machine().bounds(),
                 /* paths= */ Preset.OPTIONAL_PATHS,
-                /* frozen= */ Set.of());
+                /* disabled= */ Set.of());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrinkWithSameOperationKinds(
                         design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))

@@ -107,7 +107,7 @@ public final class DesignPresets {
         for (Preset preset : presets) {
             expanded.add(preset);
             if (preset.runsOnAnyCpu()) {
-                // The preset itself covers the first CPU model. onlyOn() returns a copy for another model.
+                // The preset itself covers the first CPU model.
                 design.cpus().stream().skip(1).map(preset::restrictedToCpu).forEach(expanded::add);
             }
         }

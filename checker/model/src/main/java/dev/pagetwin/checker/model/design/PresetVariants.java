@@ -75,7 +75,7 @@ public final class PresetVariants {
         Bounds wider =
                 bounds.withOffsets(shmemFilePages).withPages(frames).withSizes(processes, virtualPages, swapSlots);
         // Enable all optional groups of operations, and disable no single operation.
-        return new Preset(preset.name(), preset.description(), wider, /* paths= */ Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
+        return new Preset(preset.name(), preset.description(), wider, /* paths= */ Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
     /**
@@ -91,11 +91,11 @@ public final class PresetVariants {
         if (design == Designs.reference() || !hasOneTagBitPerPage) {
             return adapted;
         }
-        // A preset's "frozen" set names what no step may use, such as "stg tag=7".
-        Set<String> frozen = new HashSet<>(preset.disabled());
-        frozen.addAll(middleTagsAndEarlyGranules());
+        // A preset's disabled set names what no step may use, such as "stg tag=7".
+        Set<String> disabled = new HashSet<>(preset.disabled());
+        disabled.addAll(middleTagsAndEarlyGranules());
         Bounds bounds = withAllTags(adapted, GRANULES, /* minDataValues= */ 1).bounds();
-        return new Preset(preset.name(), preset.description(), bounds, preset.paths(), frozen);
+        return new Preset(preset.name(), preset.description(), bounds, preset.paths(), disabled);
     }
 
     /** For each operation, names the tags 1 to 14, and all granules but the last. */

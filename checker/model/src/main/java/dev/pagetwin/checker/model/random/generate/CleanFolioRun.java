@@ -83,8 +83,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         Profile.DEFAULT)
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
-        // Allow all operations, also the optional ones. None is frozen (disabled).
-        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
+        // Allow all operations, also the optional ones.
+        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
     /**

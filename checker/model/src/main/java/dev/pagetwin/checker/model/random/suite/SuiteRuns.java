@@ -55,7 +55,7 @@ final class SuiteRuns {
     /** Returns a preset (a machine size with a set of allowed operations) that allows every operation. */
     static Preset presetWithAllOperations(String name, Bounds bounds) {
         // The empty set disables no operation.
-        return new Preset(name, "a machine of the suite", bounds, Preset.OPTIONAL_PATHS, /* frozen= */ Set.of());
+        return new Preset(name, "a machine of the suite", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
     /** Adds the first {@code count} runs of a schedule. */
