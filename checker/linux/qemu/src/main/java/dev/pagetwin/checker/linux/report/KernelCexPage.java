@@ -76,7 +76,7 @@ public final class KernelCexPage {
     public static String html(KernelCex cex) {
         return html(
                 cex,
-                /* patch= */ "",
+                /* patchTitle= */ "",
                 StateTable.unread("No page was read, since no kernel ran. To see PTEs, folios, swap slots"
                         + " and saved tags, replay the file with --html DIR."));
     }
@@ -84,12 +84,12 @@ public final class KernelCexPage {
     /**
      * Renders the report of a counterexample that has just run.
      *
-     * @param patch the title of the patch series under test, or empty
+     * @param patchTitle the title of the patch series under test, or empty
      * @param table the state of the memory pages after each step, as read from the kernel
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
-    public static String html(KernelCex cex, String patch, StateTable table) {
-        return render(templateValues(cex, patch, table), cex.replay());
+    public static String html(KernelCex cex, String patchTitle, StateTable table) {
+        return render(templateValues(cex, patchTitle, table), cex.replay());
     }
 
     /**
@@ -98,8 +98,8 @@ public final class KernelCexPage {
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
-    public static String ofClaim(KernelCex run, String patch, StateTable table) {
-        return render(templateValues(run, patch, table), /* replay= */ "");
+    public static String ofClaim(KernelCex run, String patchTitle, StateTable table) {
+        return render(templateValues(run, patchTitle, table), /* replay= */ "");
     }
 
     private static String render(Map<String, Object> values, String replay) {
@@ -107,14 +107,14 @@ public final class KernelCexPage {
         return Templates.page(KernelCexPage.class, "kernel-cex", values, /* script= */ "");
     }
 
-    private static Map<String, Object> templateValues(KernelCex cex, String patch, StateTable table) {
+    private static Map<String, Object> templateValues(KernelCex cex, String patchTitle, StateTable table) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
         // The wrong value that a process has seen; null for other failures, such as a crash.
         Violation.Mismatch mismatch = failure.mismatch();
         Map<String, Object> values = new HashMap<>();
-        values.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
-        values.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernelName(cex));
+        values.put("title", patchTitle.isEmpty() ? KernelCexText.title(cex) : patchTitle + ": " + failure.title());
+        values.put("kernel", patchTitle.isEmpty() ? "" : KernelCexText.kernelName(cex));
         values.put("verdict", failure.text());
         values.put("rationale", failure.rationale());
         values.put("found", mismatch == null ? "" : KernelCexText.formatValue(mismatch, mismatch.found()));
@@ -125,7 +125,7 @@ public final class KernelCexPage {
                 "earlier",
                 cex.finding().earlier().stream().map(Program::toString).toList());
         values.put("setup", program.setup().toString());
-        putTable(values, table, program);
+        putColumnsAndFootnotes(values, table, program);
         values.put("steps", steps(program, failure.call(), table));
         List<EventRow> events = BreachReport.events(failure.detail()).stream()
                 .map(KernelCexPage::row)
@@ -141,22 +141,21 @@ public final class KernelCexPage {
         return values;
     }
 
-    /** Adds the values that lay out the table of steps. */
-    private static void putTable(Map<String, Object> values, StateTable table, Program program) {
+    /** Adds what surrounds the rows of the steps: the table's columns, and the remarks above and below it. */
+    private static void putColumnsAndFootnotes(Map<String, Object> values, StateTable table, Program program) {
         values.put("hasPages", !table.steps().isEmpty());
         values.put("hasBase", table.hasBase() && !table.steps().isEmpty());
-        // Whether the program depends on timing: it has a race, an injected allocation failure or a SIGKILL.
-        values.put("timed", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
+        values.put(
+                "dependsOnTiming", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
         values.put(
                 "columns",
                 Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());
         // One column names the memory pages. If the base was read too, a second column says which kernel a line is
         // about.
         int labelColumns = table.hasBase() ? 2 : 1;
-        values.put("width", PageField.Group.values().length + labelColumns);
+        values.put("columnCount", PageField.Group.values().length + labelColumns);
         values.put("differingCall", table.firstDifferingCall());
-        // A sentence that says from which call on the pages could not be read; empty if they were read to the end.
-        values.put("gap", table.whereReadingStopped());
+        values.put("whereReadingStopped", table.whereReadingStopped());
         values.put("notes", table.notes());
     }
 

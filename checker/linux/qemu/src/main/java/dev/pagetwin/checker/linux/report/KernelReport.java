@@ -26,7 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #writeFileAndSummarise} writes the complete form to a file, and gives the terminal the brief form;
- *   <li>{@link #resultWithAllNotes} and {@link #resultWithMajorNotes} write no file, and give the terminal the notes.
+ *   <li>{@link #resultWithAllNotes} and {@link #resultWithMajorNotes} write no file. The terminal gets the notes of the
+ *       complete or of the brief form.
  * </ul>
  *
  * <p>The <em>base</em> is the kernel without the patch series. A <em>behaviour change</em> is a difference from the
@@ -78,8 +79,8 @@ public record KernelReport(
      * The description of a search for failures.
      *
      * @param extent how much was tested, as text for the user, such as {@code 900 transitions, 80 schedules}
-     * @param json makes the search's part of the JSON report
-     * @param matrix makes the data for the search's tables in the HTML report
+     * @param json makes the search's part of the JSON report: a record, which is serialised as it is
+     * @param matrix makes the record from which the HTML report draws its tables of states and calls
      */
     public record SearchDescription(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
 
@@ -89,12 +90,11 @@ public record KernelReport(
      * @param explain adds details to a test result, and must not change its verdict
      */
     public KernelReport withExplanations(UnaryOperator<TestResult> explain, List<Note> furtherNotes) {
+        List<TestResult> changes = behaviourChanges;
         return new KernelReport(
                 patchTitle,
                 tests.stream().map(explain).toList(),
-                behaviourChanges == null
-                        ? null
-                        : changesOrEmpty().stream().map(explain).toList(),
+                changes == null ? null : changes.stream().map(explain).toList(),
                 caveats,
                 coverage,
                 search,
@@ -120,16 +120,13 @@ public record KernelReport(
     }
 
     /**
-     * Returns the result for a command that writes no report file, and that prints each test's result itself. The text
-     * therefore has all notes except those that would repeat the tests: the behaviour changes and the tests' own
-     * output.
+     * Returns the result for a command that writes no report file. Such a command prints each test's result itself, so
+     * the text repeats neither the tests' output nor the behaviour changes.
      */
     public RunResult resultWithAllNotes() {
-        NoteRows rows = NoteRows.complete(notes);
-        List<String> lines = rows.linesWithoutChanges();
-        // The row OUTPUT, which has the output of the user's tests, comes first. Drop its lines.
-        int outputLines = rows.row(Topic.OUTPUT).size();
-        return toResult(lines.subList(outputLines, lines.size()));
+        List<Note> withoutOutput =
+                notes.stream().filter(note -> note.topic() != Topic.OUTPUT).toList();
+        return toResult(NoteRows.complete(withoutOutput).linesWithoutChanges());
     }
 
     /**
@@ -137,7 +134,7 @@ public record KernelReport(
      * description of the search, and without notes of relevance {@link Relevance#DETAIL}.
      */
     public RunResult resultWithMajorNotes() {
-        List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
+        List<Note> briefNotes = notes.stream().filter(Note::isInBriefForm).toList();
         KernelReport shortened = new KernelReport(
                 patchTitle,
                 tests,
@@ -145,7 +142,7 @@ public record KernelReport(
                 caveats,
                 coverage,
                 /* search= */ null,
-                majorNotes,
+                briefNotes,
                 counters,
                 passMessage);
         return shortened.resultWithAllNotes();
@@ -158,8 +155,9 @@ public record KernelReport(
                 tests, lines, KernelConclusion.of(this), formats.json(), formats::html, /* hasCompleteReport= */ true);
     }
 
+    /** The verdict of the whole run, which {@link RunResult} derives from those of the tests. */
     Verdict verdict() {
-        return new RunResult(tests, List.of()).verdict();
+        return new RunResult(tests, /* summary= */ List.of()).verdict();
     }
 
     List<TestResult> changesOrEmpty() {

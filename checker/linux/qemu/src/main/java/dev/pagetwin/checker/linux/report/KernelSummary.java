@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects all that goes into the report of a run on a kernel. The stages of the run add to it as they go, and
- * {@link #report} finally turns it into a {@link KernelReport}. It holds:
+ * The builder of a {@link KernelReport}. The stages of a run on a kernel add to it as they go, and {@link #report}
+ * builds the result. It collects:
  *
  * <ul>
  *   <li>test results, which alone decide the run's verdict, such as PASS or FAIL;
@@ -42,7 +42,7 @@ public final class KernelSummary {
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
 
-    private final TableDisplay tableDisplay = new TableDisplay();
+    private final TableDisplay litmusTables = new TableDisplay();
 
     /** The errors that the executor (our program in the guest) had in the first boot. Repeats are not reported. */
     private final Set<String> bootErrors = new HashSet<>();
@@ -52,20 +52,7 @@ public final class KernelSummary {
     /** The counters of all searches and tests. */
     private final Statistics counters = new Statistics();
 
-    /**
-     * The names and signatures (identifying texts) of the behaviour changes reported so far. This set is shared with
-     * the summaries that {@link #forFurtherSearch} returns.
-     */
-    private final Set<String> reportedChanges;
-
-    /** The behaviour changes that do not fail the run. */
-    private List<TestResult> changes = List.of();
-
-    /**
-     * Whether the report has a row for those changes, which says "no behaviour change" if there are none. False, for
-     * example, if nothing was compared with the unpatched kernel.
-     */
-    private boolean hasRowForChanges;
+    private final BehaviourChanges changes;
 
     /** The description of the search; null if there was none. */
     private KernelReport.@Nullable SearchDescription search;
@@ -79,15 +66,53 @@ public final class KernelSummary {
     private boolean hasEndedAtBoot;
 
     /** The title of the patch series under test; empty without one. */
-    private String patch = "";
+    private String patchTitle = "";
+
+    /** The behaviour changes of a run, and whether it has looked for any. */
+    private static final class BehaviourChanges {
+        /** The file names and the signatures (identifying texts) of the changes reported so far. */
+        private final Set<String> reportedIdentifiers;
+
+        /** The changes that the report lists under "changed". Those that fail the run are listed as failures. */
+        private List<TestResult> listed = List.of();
+
+        /** Tells "no behaviour change" from "nothing to say about changes" when {@link #listed} is empty. */
+        private boolean isListShown;
+
+        BehaviourChanges(Set<String> reportedIdentifiers) {
+            this.reportedIdentifiers = reportedIdentifiers;
+        }
+
+        /** Returns an empty list that shares with this list the memory of what was reported. */
+        BehaviourChanges forFurtherSearch() {
+            return new BehaviourChanges(reportedIdentifiers);
+        }
+
+        boolean recordIfNew(String name, String signature) {
+            boolean isNameNew = reportedIdentifiers.add(name);
+            if (!isNameNew) {
+                return false;
+            }
+            return reportedIdentifiers.add(signature);
+        }
+
+        void addToList(List<TestResult> found) {
+            isListShown = true;
+            listed = Stream.concat(listed.stream(), found.stream()).toList();
+        }
+
+        @Nullable List<TestResult> listIfShown() {
+            return isListShown ? listed : null;
+        }
+    }
 
     /** Creates an empty summary. */
     public KernelSummary() {
-        this(new HashSet<>());
+        this(new BehaviourChanges(new HashSet<>()));
     }
 
-    private KernelSummary(Set<String> reportedChanges) {
-        this.reportedChanges = reportedChanges;
+    private KernelSummary(BehaviourChanges changes) {
+        this.changes = changes;
     }
 
     // Results.
@@ -113,9 +138,9 @@ public final class KernelSummary {
         return tests;
     }
 
-    /** Where this run shows the tables of outcomes of its litmus tests. */
+    /** Decides whether a litmus test's table of outcomes goes into its result, or into a comparison of kernels. */
     public TableDisplay tableDisplay() {
-        return tableDisplay;
+        return litmusTables;
     }
 
     // Notes and caveats.
@@ -159,9 +184,9 @@ public final class KernelSummary {
         }
     }
 
-    /** Adds an error about a file. The text starts with its path. */
-    public void noteFileError(String text) {
-        note(Topic.FILE, text);
+    /** Notes that a file or directory could not be written. The message starts with its path. */
+    public void noteFileError(String message) {
+        note(Topic.FILE, message);
     }
 
     /** Names the file of a failing program that was not minimised, because the run ended too early. */
@@ -215,12 +240,12 @@ public final class KernelSummary {
     // The patch, its behaviour changes and its coverage.
 
     public void setPatchTitle(String title) {
-        patch = title;
+        patchTitle = title;
     }
 
     /** The title of the series under test; empty without one. */
     public String patch() {
-        return patch;
+        return patchTitle;
     }
 
     /**
@@ -231,22 +256,23 @@ public final class KernelSummary {
      */
     public void addComparison(List<TestResult> found, boolean changesFailRun) {
         tests.addAll(found);
-        if (!changesFailRun || found.isEmpty()) {
-            hasRowForChanges = true;
-            changes = Stream.concat(changes.stream(), found.stream()).toList();
+        boolean areShownAsFailures = changesFailRun && !found.isEmpty();
+        if (!areShownAsFailures) {
+            changes.addToList(found);
         }
     }
 
     /**
-     * Records a behaviour change, and returns whether it is new. A change is new if both its name and its signature
-     * are.
+     * Records a behaviour change. Returns false if a change with this name, or with this signature, was recorded
+     * before.
      */
     public boolean recordChangeIfNew(String name, String signature) {
-        return reportedChanges.add(name) && reportedChanges.add(signature);
+        return changes.recordIfNew(name, signature);
     }
 
+    /** The behaviour changes that do not fail the run. */
     public List<TestResult> changes() {
-        return changes;
+        return changes.listed;
     }
 
     /** Records that the run ended before any test could start. The coverage is then unknown. */
@@ -262,20 +288,21 @@ public final class KernelSummary {
         coverage = report;
     }
 
-    // Other summaries.
+    // Parts of a run that fill a summary of their own: a further search, the build, or one of several kernels.
 
     /**
      * Returns an empty summary for a further search that follows this one, for example on kernels with lockdep. The new
      * summary will not report the behaviour changes of this summary again.
      */
     public KernelSummary forFurtherSearch() {
-        KernelSummary further = new KernelSummary(reportedChanges);
-        further.patch = patch;
+        KernelSummary further = new KernelSummary(changes.forFurtherSearch());
+        further.patchTitle = patchTitle;
         return further;
     }
 
     /**
-     * Adds what a further search has tested, and its behaviour changes.
+     * Takes over from a summary of {@link #forFurtherSearch} what its search has tested, and adds its behaviour
+     * changes.
      *
      * @param name what sets the search apart, such as {@code with lockdep}
      */
@@ -297,7 +324,7 @@ public final class KernelSummary {
         }
     }
 
-    /** Adds the notes and caveats of another summary. */
+    /** Takes over the notes and caveats of another summary, such as that of the build. */
     public void addNotes(KernelSummary other) {
         notes.addAll(other.notes);
         caveats.addAll(other.caveats);
@@ -318,7 +345,8 @@ public final class KernelSummary {
      * Ends the run, and returns its report. This adds the notes on the counters, and marks the failures that the user's
      * {@code --baseline} file lists as known. Call this method only once.
      *
-     * @param results the {@link #tests}, to which the caller may have added explanations
+     * @param results the test results to report. These replace {@link #tests}, so that the caller can first add details
+     *     to them, such as line numbers
      * @param passMessage the message for a PASS. If it is empty, the message says how much was tested
      */
     public KernelReport report(List<TestResult> results, RunContext context, String passMessage) {
@@ -330,9 +358,9 @@ public final class KernelSummary {
         // An interrupted run must not pass.
         List<TestResult> finalResults = (interrupted ? afterBaseline.interrupted() : afterBaseline).tests();
         return new KernelReport(
-                patch,
+                patchTitle,
                 finalResults,
-                hasRowForChanges ? changes : null,
+                changes.listIfShown(),
                 caveats,
                 coverage,
                 search,

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.report;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -14,7 +15,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Makes the data from which {@code matrix.js} draws the tables of a search in the HTML report.
+ * The matrix of states and calls that a search has tested. This class makes the data, and {@code matrix.js} draws it as
+ * tables in the HTML report.
  *
  * <p>The search builds a <em>start state</em>, such as a swapped-out folio, and makes system calls that lead to further
  * states of memory. One call made in one state is a <em>transition</em>. A table has a row for each state and a column
@@ -37,8 +39,17 @@ public final class Matrix {
         FAILED
     }
 
-    /** How a transition differs from the base (the kernel without the patch), by {@link #keyOf}. */
-    private final Map<State, String> differences = new HashMap<>();
+    /**
+     * Identifies a transition. Unlike a {@link Transition}, a key has no results, so it is equal for repeated tests.
+     */
+    private record TransitionKey(State from, Move call) {
+        static TransitionKey of(Transition transition) {
+            return new TransitionKey(transition.from(), transition.move());
+        }
+    }
+
+    /** How each transition differs from the base (the kernel without the patch), if it does. */
+    private final Map<TransitionKey, String> differences = new HashMap<>();
 
     /** The transitions that were made in each state. */
     private final Map<State, List<Transition>> transitionsByState = new LinkedHashMap<>();
@@ -51,7 +62,7 @@ public final class Matrix {
 
     private Matrix() {}
 
-    /** Returns the data, with a table for each backing and folio size. */
+    /** Returns the data, as a record that the caller only has to serialise as JSON. */
     public static Record of(List<Transition> shown, List<Change> changes) {
         Matrix matrix = new Matrix();
         changes.forEach(matrix::addChange);
@@ -69,7 +80,7 @@ public final class Matrix {
         for (Transition transition : change.transitions()) {
             for (Behaviour.Difference difference : transition.differences()) {
                 if (difference.observable().name().equals(observable)) {
-                    differences.put(keyOf(transition), difference.toString());
+                    differences.put(TransitionKey.of(transition), difference.toString());
                     break;
                 }
             }
@@ -79,13 +90,6 @@ public final class Matrix {
     private void addTransition(Transition transition) {
         pagesByState.put(transition.after(), transition.pages());
         transitionsByState.computeIfAbsent(transition.from(), state -> new ArrayList<>()).add(transition);
-    }
-
-    /**
-     * Identifies a transition by the state that it leads to, which is described by a start state and a list of calls.
-     */
-    private static State keyOf(Transition transition) {
-        return transition.from().then(transition.move());
     }
 
     /** Groups the rows of all states into tables, sorted by their names. */
@@ -103,7 +107,8 @@ public final class Matrix {
     /** The row of a state. */
     private StateJson row(State state, List<Transition> transitions) {
         Program program = transitions.get(0).program();
-        // A transition's program builds the state, and then makes one more call. Drop that call.
+        // A transition's program builds the state, and then makes one more call. Drop that call. The text of a program
+        // ends with a line for each call.
         List<String> programLines = program.firstCalls(program.calls().size() - 1)
                 .toString()
                 .lines()
@@ -116,18 +121,23 @@ public final class Matrix {
                 .distinct()
                 .toList();
         String programText = String.join("\n", programLines);
-        return new StateJson(state.start().toString(), programText, callsAfterStart, pageTexts, cells(transitions));
+        return new StateJson(
+                state.start().toString(), programText, callsAfterStart, pageTexts, encode(transitions));
     }
 
-    /** Encodes each transition as three numbers: its call, its {@link Mark}, and its difference from the base. */
-    private List<Integer> cells(List<Transition> transitions) {
-        List<Integer> cells = new ArrayList<>();
+    /**
+     * Encodes each transition as three numbers: its call, its {@link Mark}, and its difference from the base. For
+     * example, {@code 7, 3, 9} means that the call is text 7, the mark is {@code CHANGED}, and the difference is text
+     * 9.
+     */
+    private List<Integer> encode(List<Transition> transitions) {
+        List<Integer> numbers = new ArrayList<>();
         for (Transition transition : transitions) {
-            cells.add(textIndex(transition.call().toString()));
-            cells.add(mark(transition).ordinal());
-            cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
+            numbers.add(textIndex(transition.call().toString()));
+            numbers.add(mark(transition).ordinal());
+            numbers.add(textIndex(differences.getOrDefault(TransitionKey.of(transition), "")));
         }
-        return cells;
+        return numbers;
     }
 
     private Mark mark(Transition transition) {
@@ -137,7 +147,7 @@ public final class Matrix {
         if (transition.result() == Transition.Result.MISSED_PATCH) {
             return Mark.MISSED_PATCH;
         }
-        if (differences.containsKey(keyOf(transition))) {
+        if (differences.containsKey(TransitionKey.of(transition))) {
             return Mark.CHANGED;
         }
         return transition.ranPatch() ? Mark.RAN_PATCH : Mark.PASSED;
@@ -153,13 +163,13 @@ public final class Matrix {
     private record TableJson(String name, List<StateJson> states) {}
 
     /**
-     * A row of a table.
+     * A row of a table. {@code matrix.js} reads the components by name.
      *
      * @param start the start state from which the state is reached
      * @param program the whole program that builds the state
      * @param steps the last calls of that program, which lead from the start state to this state
      * @param pages descriptions of the pages that were observed in this state, without duplicates
-     * @param transitions the cells of the row, as {@link Matrix#cells} encodes them
+     * @param transitions the transitions made in this state, as {@link Matrix#encode} encodes them
      */
     private record StateJson(
             String start, String program, List<String> steps, List<String> pages, List<Integer> transitions) {}

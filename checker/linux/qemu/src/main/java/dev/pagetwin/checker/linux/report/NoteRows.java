@@ -25,12 +25,14 @@ final class NoteRows {
     /** The columns at the left that are reserved for the topic's label. */
     private static final int LABEL_WIDTH = 10;
 
-    /**
-     * Matches one line of wrapped text. The first alternative takes up to 68 characters, and ends before a space or at
-     * the end of the text. The second alternative takes a single word that is longer than that. With the label, a line
-     * has 78 columns.
-     */
-    private static final Pattern WRAPPED_LINE = Pattern.compile("\\S.{0,67}(?= |$)|\\S+");
+    /** The columns for the text. With the label, a line has 78. */
+    private static final int TEXT_WIDTH = 68;
+
+    /** As many whole words as fit on a line. */
+    private static final String WORDS_THAT_FIT = "\\S.{0," + (TEXT_WIDTH - 1) + "}(?= |$)";
+
+    private static final String OVERLONG_WORD = "\\S+";
+    private static final Pattern WRAPPED_LINE = Pattern.compile(WORDS_THAT_FIT + "|" + OVERLONG_WORD);
 
     /** The number of notes that a long row keeps in the brief form. */
     private static final int NOTES_SHOWN = 5;
@@ -70,7 +72,7 @@ final class NoteRows {
         return lines;
     }
 
-    /** Returns all rows but {@code CHANGED}. */
+    /** Returns the rows of the notes alone, without the row of behaviour changes. */
     List<String> linesWithoutChanges() {
         return linesWith(/* changes= */ List.of());
     }
@@ -89,7 +91,9 @@ final class NoteRows {
         }
         // A row with just one note too many stays whole, since "and 1 more" would take a line as well.
         boolean isLong = texts.size() > NOTES_SHOWN + 1;
-        boolean isShortened = isBrief && isLong && topic != Topic.TESTED;
+        // The notes of TESTED include the lines of a table, one for each strategy of the search.
+        boolean mustStayWhole = topic == Topic.TESTED;
+        boolean isShortened = isBrief && isLong && !mustStayWhole;
         int shown = isShortened ? NOTES_SHOWN : texts.size();
         List<String> lines = new ArrayList<>();
         for (String text : texts.subList(0, shown)) {

@@ -28,13 +28,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
+    /** The directories of an absolute path: {@code /home/me/} in {@code /home/me/fix.patch}. Never the whole path. */
+    private static final String LEADING_DIRECTORIES = "^/(.*/)?(?=.)";
+
     /**
      * The changed code that ran on the way to a failure. Most failures need one test program, but some occur only after
      * earlier programs have run in the same boot.
      *
      * @param earlier the code that those earlier programs run
      * @param last the code that the failing program runs
-     * @param suspect either {@code earlier} or {@code last}: the code in which to look for the line to blame
+     * @param suspect the code in which to look for the line to blame. This is {@code last}, unless the failing program
+     *     runs no changed code and there are earlier programs: then it is {@code earlier}
      */
     public record CodeThatRan(CoverageReport earlier, CoverageReport last, CoverageReport suspect) {}
 
@@ -54,43 +58,40 @@ public record PatchReport(Series series, RunContext context) {
             Reproducers.@Nullable Reproducer reproducer,
             CodeThatRan ran,
             Culprit culprit) {
-        List<String> blame = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
+        List<String> attribution = new ArrayList<>(culpritLines(culprit));
         if (cex.finding().earlier().isEmpty()) {
-            blame.addAll(codeLines("in this program", ran.last()));
+            attribution.addAll(codeLines("in this program", ran.last()));
         } else {
-            blame.addAll(codeLines("before the last program", ran.earlier()));
-            blame.addAll(codeLines("in the last program", ran.last()));
+            attribution.addAll(codeLines("before the last program", ran.earlier()));
+            attribution.addAll(codeLines("in the last program", ran.last()));
         }
         Path file = test.counterexample();
-        List<String> detail = new ArrayList<>(blame);
+        List<String> detail = new ArrayList<>(attribution);
         if (file != null && reproducer != null) {
-            List<String> description = KernelCexText.forMail(cex, pages.differenceLines());
-            detail.addAll(writeFilesBeside(file, test.name(), blame, description, reproducer));
+            Path reportFile = file.resolveSibling(test.name() + ".txt");
+            Path reproducerFile = file.resolveSibling(test.name() + ".c");
+            List<String> body = new ArrayList<>(KernelCexText.forMail(cex, pages.differenceLines()));
+            body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
+            boolean isWritten = context.tryWrite(() -> {
+                Output.write(reportFile, mailText(attribution, body));
+                Output.write(reproducerFile, reproducer.source());
+            });
+            if (isWritten) {
+                detail.addAll(linesAboutFiles(reportFile, reproducerFile, reproducer));
+            }
         }
-        // patchesThatRan() numbers the patches from 1, and index() from 0.
+        int culpritNumber = culprit.index() + 1; // as in [PATCH 1/3], from 1
         Predicate<HunkCoverage> isOfCulprit =
-                hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1);
+                hunk -> hunk.patchesThatRan(series).contains(culpritNumber);
         String failureTitle = cex.finding().failure().title();
         return LikeliestLine.addTo(withAddedDetail(test, detail), failureTitle, ran.suspect(), isOfCulprit);
     }
 
-    /**
-     * Writes the report and the C reproducer next to a counterexample file. Returns the lines that tell the user about
-     * them, or no lines if they cannot be written.
-     */
-    private List<String> writeFilesBeside(
-            Path file, String name, List<String> blame, List<String> description, Reproducers.Reproducer reproducer) {
-        Path report = file.resolveSibling(name + ".txt");
-        Path reproducerFile = file.resolveSibling(name + ".c");
-        List<String> body = new ArrayList<>(description);
-        body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
-        boolean written = context.tryWrite(() -> {
-            Output.write(report, mailText(blame, body));
-            Output.write(reproducerFile, reproducer.source());
-        });
-        if (!written) {
-            return List.of();
-        }
+    private static List<String> culpritLines(Culprit culprit) {
+        return wrap("First failing patch: " + culprit.text());
+    }
+
+    private static List<String> linesAboutFiles(Path report, Path reproducerFile, Reproducers.Reproducer reproducer) {
         List<String> lines = new ArrayList<>(List.of("report: " + report, "C reproducer: " + reproducerFile));
         reproducer.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
         return lines;
@@ -103,25 +104,26 @@ public record PatchReport(Series series, RunContext context) {
 
     /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */
     public TestResult explainBoot(TestResult test, Culprit culprit) {
-        List<String> blame = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
+        List<String> attribution = culpritLines(culprit);
         List<String> body = new ArrayList<>(wrap(test.name() + ": " + test.text()));
         test.detail().lines().forEach(body::add);
         Path report = context.out().resolve(test.name().replaceAll("\\W+", "-") + ".txt");
-        if (context.tryWrite(() -> Output.write(report, mailText(blame, body)))) {
-            blame.add("report: " + report);
+        List<String> detail = new ArrayList<>(attribution);
+        if (context.tryWrite(() -> Output.write(report, mailText(attribution, body)))) {
+            detail.add("report: " + report);
         }
-        return withAddedDetail(test, blame);
+        return withAddedDetail(test, detail);
     }
 
     /**
-     * The text of a report, in three paragraphs: an introduction, {@code blame} (which patch and code are suspected),
-     * and {@code body} (the description of the failure).
+     * The text of a report, in three paragraphs: an introduction, {@code attribution} (which patch and code are
+     * suspected), and {@code body} (the description of the failure).
      */
-    private String mailText(List<String> blame, List<String> body) {
+    private String mailText(List<String> attribution, List<String> body) {
         return Stream.of(
                         wrap("pagetwin found a failure with " + seriesName()
                                 + " applied. The base kernel does not fail this way."),
-                        blame,
+                        attribution,
                         body)
                 .map(paragraph -> String.join("\n", paragraph) + "\n")
                 .collect(Collectors.joining("\n"));
@@ -129,8 +131,7 @@ public record PatchReport(Series series, RunContext context) {
 
     /** Names the series without the directories of its author's machine. */
     private String seriesName() {
-        // Strips the directories from an absolute path: "/home/me/fix.patch" becomes "fix.patch".
-        return series.description().replaceFirst("^/(.*/)?(?=.)", "");
+        return series.description().replaceFirst(LEADING_DIRECTORIES, "");
     }
 
     private static TestResult withAddedDetail(TestResult test, List<String> lines) {

@@ -9,10 +9,8 @@ import dev.pagetwin.checker.linux.triage.TestOutput;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -24,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     problems found in them
  */
 public record ProgramReport(String name, ProgramJudgement judgement) {
-    private static final long BYTES_PER_GIB = 1L << 30;
+    /** The most characters of the program's name that go into the name of its log file. */
+    private static final int MAX_STEM_LENGTH = 100;
 
     /** An excerpt has this many lines from the end of the output. */
     private static final int OUTPUT_LINES_SHOWN = 30;
@@ -48,8 +47,6 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     private static final int LOG_LINES_SHOWN = 10;
 
     private static final String QUOTE = "  | ";
-    private static final Pattern ADDRESS_BITS = Pattern.compile("CONFIG_ARM64_VA_BITS=(\\d\\d)");
-    private static final int USUAL_ADDRESS_BITS = 48;
 
     /**
      * The lines below the program's result: an excerpt of the output, the start of the kernel log, and what was
@@ -69,6 +66,8 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             kernelLog.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
         if (judgement.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
+            // The leak check repeats the program and watches the kernel's counters, so the program itself may be at
+            // fault.
             lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
         }
         if (file != null) {
@@ -138,25 +137,27 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
 
     private static List<String> excerpt(List<String> output) {
         int tailStart = Math.max(0, output.size() - OUTPUT_LINES_SHOWN);
+        List<Integer> failuresBeforeTail = IntStream.range(0, tailStart)
+                .filter(index -> tellsOfFailure(output.get(index)))
+                .limit(FAILURE_LINES_SHOWN)
+                .boxed()
+                .toList();
         List<String> lines = new ArrayList<>();
-        int failuresShown = 0;
-        int afterLastShown = 0;
-        for (int i = 0; i < output.size(); i++) {
-            if (i < tailStart) {
-                if (failuresShown == FAILURE_LINES_SHOWN || !tellsOfFailure(output.get(i))) {
-                    continue;
-                }
-                failuresShown++;
-            }
-            // Say how many lines were skipped just before this one, unless the excerpt is only the tail.
-            int skippedLines = i - afterLastShown;
-            if (skippedLines > 0 && failuresShown > 0) {
-                lines.add("  (" + Phrases.count(skippedLines, "line") + " left out)");
-            }
-            lines.add(QUOTE + output.get(i));
-            afterLastShown = i + 1;
+        int gapStart = 0;
+        for (int index : failuresBeforeTail) {
+            lines.addAll(gapMarker(index - gapStart));
+            lines.add(QUOTE + output.get(index));
+            gapStart = index + 1;
         }
+        if (!failuresBeforeTail.isEmpty()) {
+            lines.addAll(gapMarker(tailStart - gapStart));
+        }
+        output.subList(tailStart, output.size()).forEach(line -> lines.add(QUOTE + line));
         return lines;
+    }
+
+    private static List<String> gapMarker(int skippedLines) {
+        return skippedLines == 0 ? List.of() : List.of("  (" + Phrases.count(skippedLines, "line") + " left out)");
     }
 
     private static boolean tellsOfFailure(String line) {
@@ -164,24 +165,11 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
                 && !SUCCESS_WORDS.matcher(line).find();
     }
 
-    /** A note if a kernel with this config gives a program less address space than distributions do. */
-    public static Optional<String> addressSpaceLimit(String config) {
-        Matcher option = ADDRESS_BITS.matcher(config);
-        int bits = option.find() ? Integer.parseInt(String.valueOf(option.group(1))) : USUAL_ADDRESS_BITS;
-        if (bits >= USUAL_ADDRESS_BITS) {
-            return Optional.empty();
-        }
-        long gibibytes = (1L << bits) / BYTES_PER_GIB;
-        return Optional.of(
-                "programs have " + gibibytes
-                        + " GiB of address space, and mmap returns ENOMEM beyond that; for more, use --config FILE with CONFIG_ARM64_VA_BITS_48=y");
-    }
-
     /** The path for the {@link #completeOutput}, named after the program. */
     public Path logFile(Path directory) {
-        // Replaces each run of special characters by a dash. The format below cuts the name to 100 characters.
+        // "./mm/cow.c" becomes "mm-cow-c".
         String stem = name.replaceAll("\\W+", "-").replaceFirst("^-", "");
-        return directory.resolve(String.format(Locale.ROOT, "%.100s.log", stem));
+        return directory.resolve(stem.substring(0, Math.min(stem.length(), MAX_STEM_LENGTH)) + ".log");
     }
 
     /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */

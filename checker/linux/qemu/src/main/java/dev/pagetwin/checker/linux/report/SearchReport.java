@@ -33,10 +33,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
  * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
- * @param starts the start states that the search was given
+ * @param starts the start states that the search was given. They are <em>covering</em>: each valid pair of properties,
+ *     such as shared and swapped out, occurs together in one of them
  * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences;
  *     {@link #NO_DEPTH} for {@code linux check}
- * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
+ * @param comparison the confirmed differences from the base. Every finished search has this, even without a base. So
+ *     null means that a failure or an interrupt has cut the search short
  * @param areAllFailuresKnown whether each failure of the search also occurs on the base, or is on a list of known bugs
  * @param failuresOfBase the failures that only the base has shown
  */
@@ -66,6 +68,7 @@ public record SearchReport(
         long stateCount = transitions.stream().map(Transition::from).distinct().count();
         TransitionNotes transitionNotes = new TransitionNotes(summary, corpus, transitions);
 
+        // How far the search has got.
         noteStrategies(summary);
         noteStates(summary, transitions, stateCount);
         if (corpus.kernels().hasChangedCode()) {
@@ -75,25 +78,38 @@ public record SearchReport(
             noteLimitsOfExplore(summary);
         }
         transitionNotes.notePartialTests();
+
+        // What it has found.
         transitionNotes.noteFailures(areAllFailuresKnown);
         noteFollowUps(summary);
 
-        // Each start state has a value for each property, such as the folio's size. Note the values that went untested.
+        // What it may have missed, and its counters.
+        noteUntestedProperties(summary, transitions);
+        noteCounters(summary);
+        noteIfNoRaceRanOnTwoCpus(summary);
+        noteHowSearchEnded(summary, transitionNotes);
+
+        summary.addSearch(
+                dataForJsonAndHtml(transitions, stateCount, changes),
+                corpus.total().statistics());
+    }
+
+    /** A start state has a value for each property, such as the folio's size. Notes the values that went untested. */
+    private void noteUntestedProperties(KernelSummary summary, List<Transition> transitions) {
         if (isFinished()) {
             StartValueNotes.addUnreached(summary, starts, transitions);
         }
         StartValueNotes.addUnconfirmed(summary, transitions);
+    }
 
-        noteCounters(summary);
-        noteIfNoRaceRanOnTwoCpus(summary);
-        if (comparison == null) {
+    /** Notes that the search was cut short, or else which differences from the base it does not report. */
+    private void noteHowSearchEnded(KernelSummary summary, TransitionNotes transitionNotes) {
+        Comparison ofFinishedSearch = comparison;
+        if (ofFinishedSearch == null) {
             summary.note(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
-            transitionNotes.noteUnreportedDifferences(comparison);
+            transitionNotes.noteUnreportedDifferences(ofFinishedSearch);
         }
-        summary.addSearch(
-                dataForJsonAndHtml(transitions, stateCount, changes),
-                corpus.total().statistics());
     }
 
     private KernelReport.SearchDescription dataForJsonAndHtml(
@@ -102,7 +118,7 @@ public record SearchReport(
         // The JSON is made lazily, since the bisection has yet to find the patch that causes each change.
         Supplier<Record> json =
                 () -> SearchJson.of(strategyRows, transitions, stateCount, wasCompared ? changes : null);
-        return new KernelReport.SearchDescription(testCounts(), json, () -> htmlMatrix(transitions));
+        return new KernelReport.SearchDescription(describeTestsRun(), json, () -> htmlMatrix(transitions));
     }
 
     /** The HTML report's tables of states and calls, without the transitions that may show a security bug. */
@@ -113,7 +129,7 @@ public record SearchReport(
     }
 
     /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
-    private String testCounts() {
+    private String describeTestsRun() {
         return strategyRows.stream()
                 .filter(row -> row.run() > 0)
                 .map(row -> Phrases.count(row.run(), row.strategy().unit()))
@@ -149,13 +165,12 @@ public record SearchReport(
         if (isExhaustive()) {
             text += "; every call, to depth " + exploreDepth;
         }
-        if (hasRun(Strategy.RACES)) {
+        if (wasEnabled(Strategy.RACES)) {
             text += "; raced in " + Phrases.count(corpus.racedStateCount(), "state");
         }
         summary.note(Topic.TESTED, text);
         long unusedStarts =
                 starts.stream().filter(start -> !usedStarts.contains(start)).count();
-        // The given start states are "covering": each valid pair of properties occurs together in one of them.
         noteLeftOut(summary, unusedStarts, "covering start states, of " + starts.size());
     }
 
@@ -164,8 +179,8 @@ public record SearchReport(
      * the earlier calls come from the smaller set of calls that build states.
      */
     private void noteLimitsOfExplore(KernelSummary summary) {
-        String earlierCalls = exploreDepth > 1 ? "; before the last call, all but those that build states" : "";
-        summary.note(Topic.LEFT_OUT, "races" + earlierCalls);
+        String leftOut = exploreDepth > 1 ? "races; before the last call, all but those that build states" : "races";
+        summary.note(Topic.LEFT_OUT, leftOut);
     }
 
     /** The search follows up a state that differs from the base with chains of further calls. Notes how many. */
@@ -180,7 +195,7 @@ public record SearchReport(
         }
     }
 
-    private boolean hasRun(Strategy strategy) {
+    private boolean wasEnabled(Strategy strategy) {
         return strategyRows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
@@ -204,7 +219,7 @@ public record SearchReport(
     /** Notes if the guest supports races on two CPUs, but the budget of a check ended before any had run. */
     private void noteIfNoRaceRanOnTwoCpus(KernelSummary summary) {
         boolean wasPossible =
-                hasRun(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
+                wasEnabled(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
         boolean hasHappened = corpus.total().statistics().get(Counter.ON_TWO_CPUS) != 0;
         if (!isExplore() && isFinished() && wasPossible && !hasHappened) {
             summary.backgroundNote(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import java.util.ArrayList;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -35,6 +36,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The early search runs even if the index is cached, since the report must not depend on the cache.
  *
+ * <p>A <em>transition</em> is one call in one state of memory. It is given as the {@link State} after the call, which
+ * consists of a start state and the calls made from there.
+ *
  * @param tree the kernels built from a source tree, and facts about the patch; null if a ready kernel image is tested
  * @param counterexamples saved tests that once showed a bug, to be replayed
  */
@@ -45,24 +49,19 @@ record CheckPlanner(
 
     /** Returns the search that the caller should run to its end. {@code driver} runs the early search. */
     Search prepareSearch(long seed, SearchDriver driver) {
-        // The early search gets its own random numbers, so that its draws do not affect the main search.
-        Dice dice = new Dice(seed);
-        Dice earlyDice = dice.split();
+        // All that precedes the main search draws from dice of its own, and so does not shift the main search's draws.
+        Dice mainDice = new Dice(seed);
+        Dice preparationDice = mainDice.split();
         // The states of memory in which the tests begin. Together they cover every valid pair of properties.
-        List<StartState> starts = setup.validStarts().covering(earlyDice);
+        List<StartState> starts = setup.validStarts().covering(preparationDice);
 
-        if (tree == null) {
-            return plan(/* index= */ null, starts, dice);
-        }
-        KernelSearch.TreeInputs treeInputs = tree;
-        KernelSearch.Indexing indexing = treeInputs.indexing();
-        boolean canUseIndex = setup.kernels().hasBase() && setup.kernels().hasChangedCode();
-        if (indexing == null || !canUseIndex) {
-            return plan(/* index= */ null, starts, dice);
+        KernelSearch.Indexing indexing = tree == null ? null : tree.indexing();
+        if (tree == null || indexing == null || !hasBaseAndChangedCode()) {
+            return plan(/* index= */ null, starts, mainDice);
         }
 
         if (hasEarlySearch()) {
-            Search early = plan(/* index= */ null, starts, earlyDice);
+            Search early = plan(/* index= */ null, starts, preparationDice);
             run.releaseVms();
             OverallProgress.beginStage(run.context(), EARLY_PROGRESS);
             boolean foundBugOrInterrupted = driver.runEarlySearch(early, indexing.earlySearchSteps());
@@ -73,12 +72,16 @@ record CheckPlanner(
             discardEarlySearch(early, indexing.earlySearchSteps());
         }
 
-        Index index = new IndexCache(run).loadOrBuild(treeInputs, indexing.budget(), counterexamples);
+        Index index = new IndexCache(run).loadOrBuild(tree, indexing.budget(), counterexamples);
         if (index != null) {
             // Building the index has run tests on the base. Keep their failures, to see later if the patch fixes them.
             index.failures().forEach(driver.triage()::addFailureOfBase);
         }
-        return plan(index, starts, dice);
+        return plan(index, starts, mainDice);
+    }
+
+    private boolean hasBaseAndChangedCode() {
+        return setup.kernels().hasBase() && setup.kernels().hasChangedCode();
     }
 
     private void discardEarlySearch(Search early, long steps) {
@@ -92,40 +95,53 @@ record CheckPlanner(
     private Search plan(@Nullable Index index, List<StartState> starts, Dice dice) {
         Set<Strategy> strategies = run.target().search().strategies();
         Set<String> redundant = redundantCounterexamples(index, strategies);
-        List<String> changedFiles = tree == null ? List.of() : tree.kernels().changedFiles();
-
-        // Without an index, we can only guess which tests reach the patch.
-        boolean guesses = index == null && strategies.contains(Strategy.REPLAY);
-        List<KernelInput> replayedFirst = guesses ? counterexamplesAboutChangedFunctions() : List.of();
+        List<KernelInput> replayedFirst = counterexamplesToReplayFirst(index, strategies);
         List<KernelInput> replayedLater = new ArrayList<>(counterexamples);
         replayedLater.removeAll(replayedFirst);
 
-        List<State> firstCalls = new ArrayList<>(callsFromPreviousSearch());
-        firstCalls.addAll(callsFromIndex(index));
-
+        List<State> reachingPatch = transitionsReachingPatch(index);
         Corpus corpus = new Corpus(setup.kernels(), /* indexing= */ false);
-        SearchPlan plan = new SearchPlan(corpus, starts, runnable(firstCalls), replayedLater, dice);
-        List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(strategies, redundant, changedFiles));
-        // Each of the next two shares takes half of the budget, until all its tests have run.
-        if (!callsFromPreviousSearch().isEmpty()) {
-            shares.add(plan.forGiven(runnable(callsFromPreviousSearch())));
-        }
-        if (!replayedFirst.isEmpty()) {
-            shares.add(0, plan.forRelated(replayedFirst));
-        }
-
-        // With --fail-fast, the early search may end soon. So it starts with one thread, since booting guests for more
-        // threads may not pay off.
-        boolean mayEndSoon = index == null && hasEarlySearch() && run.target().failFast();
-        long singleThreadedSteps = mayEndSoon ? SearchBudget.SINGLE_THREADED_STEPS : 0;
-        return setup.open(plan, shares, singleThreadedSteps);
+        SearchPlan plan = new SearchPlan(corpus, starts, reachingPatch, replayedLater, dice);
+        List<Scheduler.Share> usualShares = plan.forCheck(strategies, redundant, changedFiles());
+        return setup.open(plan, withUrgentShares(usualShares, plan, replayedFirst), singleThreadedSteps(index));
     }
 
     /**
-     * Each step of a counterexample from the Java model stands for a kernel function, and the bug shows at the last
-     * step. Returns the counterexamples whose last step stands for a function that the patch changes.
+     * Adds shares for the tests that should run soon: the transitions of a previous search, and {@code replayedFirst}.
+     * Each of these shares weighs as much as all everyday work, until its tests have run.
      */
-    private List<KernelInput> counterexamplesAboutChangedFunctions() {
+    private List<Scheduler.Share> withUrgentShares(
+            List<Scheduler.Share> usualShares, SearchPlan plan, List<KernelInput> replayedFirst) {
+        LinkedList<Scheduler.Share> shares = new LinkedList<>(usualShares);
+        if (!transitionsOfPreviousSearch().isEmpty()) {
+            shares.addLast(plan.forGiven(runnable(transitionsOfPreviousSearch())));
+        }
+        if (!replayedFirst.isEmpty()) {
+            shares.addFirst(plan.forRelated(replayedFirst));
+        }
+        return new ArrayList<>(shares);
+    }
+
+    /**
+     * How long the search keeps to one thread. With {@code --fail-fast}, the early search may end before it would pay
+     * off to boot guests for more threads.
+     */
+    private long singleThreadedSteps(@Nullable Index index) {
+        if (index == null && hasEarlySearch() && run.target().failFast()) {
+            return SearchBudget.SINGLE_THREADED_STEPS;
+        }
+        return 0;
+    }
+
+    /**
+     * Without an index, guesses which counterexamples reach the patch. Each step of a counterexample from the Java
+     * model stands for a kernel function, and the bug shows at the last step. So this picks those whose last step
+     * stands for a function that the patch changes.
+     */
+    private List<KernelInput> counterexamplesToReplayFirst(@Nullable Index index, Set<Strategy> strategies) {
+        if (index != null || !strategies.contains(Strategy.REPLAY)) {
+            return List.of();
+        }
         Set<String> changedFunctions = tree == null ? Set.of() : tree.changedSourceFunctions();
         return counterexamples.stream()
                 .filter(input -> input.lastStepModelsOneOf(changedFunctions))
@@ -145,24 +161,29 @@ record CheckPlanner(
         return index.redundantCounterexamples(names, setup::isChangedByPatch);
     }
 
-    /**
-     * The calls that reached the patch in a previous search, such as the one before a search with lockdep. Here and
-     * below, a call is given as the {@link State} after it, which includes the way to get there.
-     */
-    private List<State> callsFromPreviousSearch() {
+    /** The transitions known to reach a changed function, from a previous search and from the index. */
+    private List<State> transitionsReachingPatch(@Nullable Index index) {
+        List<State> transitions = new ArrayList<>(transitionsOfPreviousSearch());
+        if (index != null) {
+            transitions.addAll(index.programsEntering(setup::isChangedByPatch));
+        }
+        return runnable(transitions);
+    }
+
+    /** The transitions that reached the patch in a previous search, such as the one before a search with lockdep. */
+    private List<State> transitionsOfPreviousSearch() {
         return tree == null ? List.of() : tree.firstTransitions();
     }
 
-    /** The calls that enter a changed function, according to the index. */
-    private List<State> callsFromIndex(@Nullable Index index) {
-        return index == null ? List.of() : index.programsEntering(setup::isChangedByPatch);
+    /** Drops those whose start state the tested kernel cannot build, say because the patch breaks a feature. */
+    private List<State> runnable(List<State> transitions) {
+        List<State> remaining = new ArrayList<>(transitions);
+        remaining.removeIf(transition -> !setup.validStarts().contains(transition.start()));
+        return remaining;
     }
 
-    /** Drops the calls whose start state the tested kernel cannot build, say because the patch breaks a feature. */
-    private List<State> runnable(List<State> calls) {
-        List<State> remaining = new ArrayList<>(calls);
-        remaining.removeIf(call -> !setup.validStarts().contains(call.start()));
-        return remaining;
+    private List<String> changedFiles() {
+        return tree == null ? List.of() : tree.kernels().changedFiles();
     }
 
     private boolean hasEarlySearch() {

@@ -41,7 +41,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     /** The extra memory of each NUMA node. Selftests use far more memory than a search. */
     private static final int EXTRA_MEGABYTES = 192;
 
-    /** A guest also gets memory for the archive. That amount is rounded down to a multiple of this. */
+    /** A guest also gets memory for the archive, in whole steps of this size: none for 7 MB, and 16 MB for 20 MB. */
     private static final int MEGABYTES_STEP = 8;
 
     /** The kernel parameters that reserve hugetlb pages, unless the user has given others. */
@@ -53,50 +53,58 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         VmConfig vm = run.target().vm();
         Directories.withTemporary(Directories.parent(vm.initramfs()), workDirectory -> {
             Path initramfs = ProgramBuilder.initramfs(vm, archive, workDirectory);
-            runInGuests(run, initramfs, ranOnBase);
+            ranOnBase.or(runInGuests(run, initramfs));
         });
         return ranOnBase;
     }
 
-    /** Runs the program on both kernels, and adds its coverage of the base to {@code ranOnBase}. */
-    private void runInGuests(KernelRun run, Path initramfs, BitSet ranOnBase) {
-        VmConfig vm = run.target().vm();
+    /** Runs the program on both kernels, adds the results to the summary, and returns the coverage of the base. */
+    private BitSet runInGuests(KernelRun run, Path initramfs) {
+        VmConfig testedVm = run.target().vm();
         VmConfig baseVm = run.target().base();
         RunningProgram progressOnTested =
                 new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
         RunningProgram progressOnBase =
                 new RunningProgram(name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
-        try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
-                // Without a base this runner is never used, and so never boots.
-                Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
-            ProgramJudgement.Kernel patched = monitored(tested, progressOnTested);
-            ProgramJudgement.Kernel unpatched = baseVm == null ? null : monitored(base, progressOnBase);
-            addResults(ProgramJudgement.of(patched, unpatched), run);
-            run.runner().coverage().or(tested.coverage());
-            ranOnBase.or(base.coverage());
+        BitSet ranOnBase = new BitSet();
+        try (Runner testedRunner = new Runner(guestWithProgram(testedVm, initramfs));
+                Runner baseRunner = baseVm == null ? null : new Runner(guestWithProgram(baseVm, initramfs))) {
+            ProgramJudgement.Kernel tested = monitored(testedRunner, progressOnTested);
+            ProgramJudgement.Kernel base = baseRunner == null ? null : monitored(baseRunner, progressOnBase);
+            addResults(ProgramJudgement.of(tested, base), run);
+            run.runner().coverage().or(testedRunner.coverage());
+            if (baseRunner != null) {
+                ranOnBase.or(baseRunner.coverage());
+            }
         } catch (GuestException e) {
-            TestResult guestError = VerdictTable.judge(
-                    new GuestError(name, e, run.context().stop().shouldStop()));
-            run.summary()
-                    .addWithDetails(
-                            guestError.withDetail(String.join("\n", ProgramReport.excerpt(progressOnTested.output()))));
+            addGuestError(e, progressOnTested, run);
         }
+        return ranOnBase;
+    }
+
+    /** Reports that the guest has failed, with the program's output until then. */
+    private void addGuestError(GuestException cause, RunningProgram progress, KernelRun run) {
+        boolean isInterrupted = run.context().stop().shouldStop();
+        TestResult result = VerdictTable.judge(new GuestError(name, cause, isInterrupted));
+        String output = String.join("\n", ProgramReport.excerpt(progress.output()));
+        run.summary().addWithDetails(result.withDetail(output));
     }
 
     /** Adds the program's initramfs, more memory and a hugetlb pool to the config of a guest. */
     private VmConfig guestWithProgram(VmConfig vm, Path initramfs) {
-        int archiveMegabytes = archive.length / BYTES_PER_MEGABYTE / MEGABYTES_STEP * MEGABYTES_STEP;
+        int wholeSteps = archive.length / (MEGABYTES_STEP * BYTES_PER_MEGABYTE);
+        int archiveMegabytes = wholeSteps * MEGABYTES_STEP;
         String pool = vm.parameters().contains("hugepages=") ? "" : HUGETLB_POOL;
         return vm.withInitramfsAndExtraRam(initramfs, EXTRA_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
     }
 
     /**
      * Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. The
-     * caller picks one of several numbered start times, to vary the timing.
+     * judgement may repeat the program with different delays after the boot, to vary the timing.
      */
     private static ProgramJudgement.Kernel monitored(Runner runner, RunningProgram progress) {
-        return (startTime, checksLeaks) ->
-                ProgramMonitor.run(runner, startTime, checksLeaks, MAX_INSTRUCTIONS, progress.watcherOfRun(startTime));
+        return (delay, checksLeaks) ->
+                ProgramMonitor.run(runner, delay, checksLeaks, MAX_INSTRUCTIONS, progress.watcherOfRun(delay));
     }
 
     /** Adds the results to a run's summary. The last of them shows the program's output. */
@@ -104,12 +112,9 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         KernelSummary summary = run.summary();
         List<TestResult> tests = results(
                 judgement, run.signaturesThatExcuseFailures(), run.context().baseline());
-        TestResult last = tests.remove(tests.size() - 1);
-        tests.forEach(summary::add);
-        ProgramReport report = new ProgramReport(name, judgement);
-        String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
-        List<String> outputLines = report.detail(writeOutput(report, run));
-        summary.addWithDetails(last.withDetail(ownDetail + String.join("\n", outputLines)));
+        int lastIndex = tests.size() - 1;
+        tests.subList(0, lastIndex).forEach(summary::add);
+        summary.addWithDetails(withOutput(tests.get(lastIndex), judgement, run));
         summary.addRulesForReview(judgement.run().rulesForReview());
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
@@ -119,10 +124,16 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         }
     }
 
+    private TestResult withOutput(TestResult test, ProgramJudgement judgement, KernelRun run) {
+        ProgramReport report = new ProgramReport(name, judgement);
+        String ownDetail = test.detail().isEmpty() ? "" : test.detail() + "\n";
+        List<String> outputLines = report.detail(writeOutput(report, run));
+        return test.withDetail(ownDetail + String.join("\n", outputLines));
+    }
+
     /**
-     * Returns a result for each problem of the program, unless the base has the same problem. One more result says how
-     * the program ended. It is added in three cases: there is no other result, the program has hit a limit, or an
-     * excused failure has cut the program short. A failure is excused if it is known, or if {@code accepted} lists it.
+     * Returns at least one result: one for each problem that the base does not have too, and if needed one that says
+     * how the program ended.
      *
      * @param knownSignatures identify the kernel's known failures; empty if there is a base to compare with
      * @param accepted the failures that the user accepts, from the file given with {@code --baseline}
@@ -139,13 +150,21 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
             }
         }
         ProgramEnd end = new ProgramEnd(name, judgement.run());
-        boolean allExcused =
-                tests.stream().allMatch(test -> test.isKnownFailure() || accepted.accepts(test.signature()));
-        boolean cutShortByExcusedFailure = allExcused && !judgement.run().hasEnded();
-        if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
+        if (mustReportEnd(end, tests, accepted)) {
             tests.add(VerdictTable.judge(end));
         }
         return tests;
+    }
+
+    /** Whether the results for the program's problems would leave the user in the dark about how it ended. */
+    private static boolean mustReportEnd(ProgramEnd end, List<TestResult> problems, Baseline accepted) {
+        if (problems.isEmpty() || end.reachedLimit()) {
+            return true;
+        }
+        // A known crash is excused, but the user must learn that the rest of the program has not run.
+        boolean areAllExcused =
+                problems.stream().allMatch(test -> test.isKnownFailure() || accepted.accepts(test.signature()));
+        return areAllExcused && !end.run().hasEnded();
     }
 
     /**

@@ -42,28 +42,28 @@ public final class Debugger {
             ".*mm/(slub|slab_common|page_alloc|percpu.*|vmalloc|zsmalloc|mempool"
                     + "|memcontrol|list_lru|mmzone|vmstat|page_counter|page_ext|page_table_check|page_poison|physaddr|fail.*|kasan/.*)\\.c");
 
+    private static final int FIRST_CALL = 1;
+
     private final KernelRun run;
     private final DebugRequest request;
 
     /** The source tree that can supply debug information; null if a ready kernel image is tested. */
-    private final @Nullable BuiltTree built;
+    private final @Nullable BuiltTree sourceTree;
 
     /** Runs programs and records what the kernel does; null until it is first needed. */
-    private @Nullable Recorder recorder;
+    private @Nullable Recorder cachedRecorder;
 
-    public Debugger(KernelRun run, DebugRequest request, @Nullable BuiltTree built) {
+    public Debugger(KernelRun run, DebugRequest request, @Nullable BuiltTree sourceTree) {
         this.run = run;
         this.request = request;
-        this.built = built;
+        this.sourceTree = sourceTree;
     }
 
     private Recorder recorder() {
-        Recorder existing = recorder;
-        if (existing == null) {
-            existing = new Recorder(run.runner());
-            recorder = existing;
+        if (cachedRecorder == null) {
+            cachedRecorder = new Recorder(run.runner());
         }
-        return existing;
+        return cachedRecorder;
     }
 
     /**
@@ -77,14 +77,17 @@ public final class Debugger {
             noteThatLogIsWithheld();
             return test;
         }
-        String calls = String.join("\n", KernelCex.listing(finding.program()));
-        String detail = test.detail();
-        int start = detail.lastIndexOf(calls);
+        String plainCalls = String.join("\n", KernelCex.listing(finding.program()));
         String callsWithLog = callsWithKernelLog(finding.programs(), finding.failure());
-        if (start < 0 || callsWithLog.isEmpty()) {
+        if (!test.detail().contains(plainCalls) || callsWithLog.isEmpty()) {
             return test;
         }
-        return test.withDetail(detail.substring(0, start) + callsWithLog + detail.substring(start + calls.length()));
+        return test.withDetail(replaceLast(test.detail(), plainCalls, callsWithLog));
+    }
+
+    private static String replaceLast(String text, String part, String replacement) {
+        int start = text.lastIndexOf(part);
+        return text.substring(0, start) + replacement + text.substring(start + part.length());
     }
 
     /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
@@ -94,11 +97,11 @@ public final class Debugger {
 
     /** Runs programs, and returns the kernel log of the last program. */
     Recording record(List<Program> programs) {
-        Recorder logRecorder = recorder();
-        if (!logRecorder.readsLog()) {
+        Recorder recorder = recorder();
+        if (!recorder.readsLog()) {
             run.summary().note(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
-        return logRecorder.record(programs);
+        return recorder.record(programs);
     }
 
     /**
@@ -123,13 +126,12 @@ public final class Debugger {
             return;
         }
         gdb.requireCallExists(programs.get(programs.size() - 1).calls().size());
-        Recorder logRecorder = recorder();
-        // Stop before the call that --before names, or else before the failing call, or else before call 1, the first.
-        int failingCall = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
-        int call = Objects.requireNonNullElse(gdb.stopBeforeCall(), failingCall);
-        List<String> commands = gdbCommands(gdb, logRecorder.functionsRunBy(programs));
+        Recorder recorder = recorder();
+        int defaultCall = failure == null ? FIRST_CALL : recorder.record(programs).callOf(failure);
+        int call = Objects.requireNonNullElse(gdb.stopBeforeCall(), defaultCall);
+        List<String> commands = gdbCommands(gdb, recorder.functionsRunBy(programs));
         run.context().progress().at("booting for gdb", /* steps= */ 0, /* max= */ 0);
-        new GdbSession(run.target().vm(), logRecorder, commands, run.context().stop())
+        new GdbSession(run.target().vm(), recorder, commands, run.context().stop())
                 .run(programs, call, script -> announceStop(gdb, call, script));
     }
 
@@ -147,27 +149,27 @@ public final class Debugger {
     /**
      * Compiles debug information, and returns the gdb commands that load it.
      *
-     * @param functions the kernel functions that the last program runs, each as the number of its first instruction. If
-     *     the user has named no source files, those files of these functions are compiled that the patch changes or
-     *     that belong to memory management
+     * @param functionsRun the kernel functions that the last program runs, each as the number of its first instruction
      */
-    private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
-        BuiltTree tree = built;
+    private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functionsRun) {
+        BuiltTree tree = sourceTree;
         if (tree == null) {
             return List.of("echo An image has no symbols. Load yours with: file vmlinux\\n");
         }
-        List<Path> files = gdb.files();
-        if (files.isEmpty()) {
-            Predicate<String> isMm = MM_SOURCES
-                    .asMatchPredicate()
-                    .and(UNINTERESTING_SOURCES.asMatchPredicate().negate());
-            files = tree.sourceLookup().filesOfFunctions(functions).values().stream()
-                    .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
-                    .filter(file -> file.endsWith(".c"))
-                    .distinct()
-                    .map(Path::of)
-                    .toList();
-        }
+        List<Path> files = gdb.files().isEmpty() ? defaultFilesToDebug(tree, functionsRun) : gdb.files();
         return tree.builder().debugInfo(tree.series(), files).gdbCommands();
+    }
+
+    /** The C files that have run, and that the patch changes or that belong to memory management. */
+    private static List<Path> defaultFilesToDebug(BuiltTree tree, Set<Integer> functionsRun) {
+        Predicate<String> isMm = MM_SOURCES
+                .asMatchPredicate()
+                .and(UNINTERESTING_SOURCES.asMatchPredicate().negate());
+        return tree.sourceLookup().filesOfFunctions(functionsRun).values().stream()
+                .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
+                .filter(file -> file.endsWith(".c"))
+                .distinct()
+                .map(Path::of)
+                .toList();
     }
 }

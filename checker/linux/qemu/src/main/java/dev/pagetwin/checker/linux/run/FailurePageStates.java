@@ -19,6 +19,7 @@ import dev.pagetwin.checker.litmus.BreakingRun;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Shows what happened to the memory pages in a failing test program. It runs the program again, and after each system
@@ -39,10 +40,11 @@ public record FailurePageStates(KernelRun run) {
         if (bug.isKnown() || run.failureReporter().isWithheld(bug)) {
             return test;
         }
-        Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
+        // The HTML report has a command that replays this file. If no file was written, it shows the test's name.
+        Path replayFile = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
         TestResult withHtml =
-                withHtmlReport(test, finding, run.failureReporter().cex(finding, file));
-        return run.base() == null ? withHtml : withDifference(withHtml, finding, table(finding));
+                withHtmlReport(test, finding, run.failureReporter().cex(finding, replayFile));
+        return hasBase() ? withFirstDifference(withHtml, finding, table(finding)) : withHtml;
     }
 
     /**
@@ -52,15 +54,15 @@ public record FailurePageStates(KernelRun run) {
      * @param breaking a run of the test that breaks the claim
      */
     TestResult explainClaim(TestResult claim, BreakingRun breaking) {
-        if (run.base() == null && !run.context().html()) {
+        if (!hasBase() && !run.context().html()) {
             return claim;
         }
         // The table and the HTML report need a Failure, and a broken claim has none. So make one up, at the last call
         // that the claim names.
         Finding finding = new Finding(
                 breaking.program(), Failure.of(Failure.Kind.WRONG_RESULT, breaking.call(), claim.message()));
-        StateTable table = read(finding, breaking.callsBeforeSnapshot());
-        TestResult explained = withDifference(claim, finding, table);
+        StateTable table = rerunAndRead(new Rerun(finding, breaking.callsBeforeSnapshot()));
+        TestResult explained = withFirstDifference(claim, finding, table);
         if (!run.context().html()) {
             return explained;
         }
@@ -69,8 +71,12 @@ public record FailurePageStates(KernelRun run) {
         return explained.withHtml(() -> html);
     }
 
+    private boolean hasBase() {
+        return run.base() != null;
+    }
+
     /** Appends the first difference between the two kernels' pages, if any, to the details of a result. */
-    private static TestResult withDifference(TestResult test, Finding finding, StateTable table) {
+    private static TestResult withFirstDifference(TestResult test, Finding finding, StateTable table) {
         List<String> difference = table.firstDifferenceLines();
         if (difference.isEmpty()) {
             return test;
@@ -92,40 +98,42 @@ public record FailurePageStates(KernelRun run) {
             return test;
         }
         StateTable table = table(finding);
-        String patch = run.summary().patch();
-        return test.withHtml(() -> KernelCexPage.html(cex, patch, table));
+        String patchTitle = run.summary().patch();
+        return test.withHtml(() -> KernelCexPage.html(cex, patchTitle, table));
     }
 
     /** Returns the pages after each call of a failure. They are read once, and then cached in the run. */
     public StateTable table(Finding finding) {
-        return run.stateTables().computeIfAbsent(finding, unused -> read(finding, /* callsBeforeSnapshot= */ 0));
+        return run.stateTables()
+                .computeIfAbsent(finding, unused -> rerunAndRead(new Rerun(finding, /* callsBeforeSnapshot= */ 0)));
     }
 
     /**
-     * Runs the program of a failure, and reads its pages on the tested kernel and, if there is one, on the base.
+     * A failing run that is to be repeated.
      *
-     * @param callsBeforeSnapshot if the failing run has started from a VM snapshot, the number of calls made before
-     *     that snapshot; otherwise 0
+     * @param callsBeforeSnapshot if the run has started from a VM snapshot, how many of the program's calls were made
+     *     before the snapshot was taken; otherwise 0
      */
-    private StateTable read(Finding finding, int callsBeforeSnapshot) {
+    private record Rerun(Finding finding, int callsBeforeSnapshot) {}
+
+    /** Runs the program again, and reads its pages on the tested kernel and, if there is one, on the base. */
+    private StateTable rerunAndRead(Rerun rerun) {
         run.context().progress().at("reading the pages after each call", /* steps= */ 0, /* max= */ 0);
-        VmConfig vm = run.target().vm();
-        VmConfig baseVm = run.target().base();
-        Runner base = run.base();
-        Stop stop = run.context().stop();
-        if (stop.shouldStop()) {
+        if (run.context().stop().shouldStop()) {
             return StateTable.unread("No page was read, since the run was interrupted.");
         }
-        if (base != null && baseVm != null) {
-            return StateTable.read(
-                    finding, callsBeforeSnapshot, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
+        VmConfig testedVm = run.target().vm();
+        VmConfig baseVm = run.target().base();
+        Runner baseRunner = run.base();
+        if (baseRunner != null && baseVm != null) {
+            return readOn(ShownKernel.of(run.runner(), testedVm), ShownKernel.of(baseRunner, baseVm), rerun);
         }
         // Our QEMU plugin needs the layout of the kernel's structs to read pages, unless its monitoring is turned off.
-        boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.isMonitored();
-        if (needsLayout) {
-            return readStockKernel(finding, callsBeforeSnapshot, vm, stop);
+        boolean lacksLayout = testedVm.layout().equals(Layout.NONE) && testedVm.isMonitored();
+        if (lacksLayout) {
+            return findLayoutAndRead(testedVm, rerun);
         }
-        return StateTable.read(finding, callsBeforeSnapshot, ShownKernel.of(run.runner(), vm), /* base= */ null, stop);
+        return readOn(ShownKernel.of(run.runner(), testedVm), /* base= */ null, rerun);
     }
 
     /**
@@ -133,26 +141,25 @@ public record FailurePageStates(KernelRun run) {
      * accepts a layout only at boot. So this works out the layout from the running guest, and then boots a second guest
      * with that layout.
      */
-    private StateTable readStockKernel(Finding finding, int callsBeforeSnapshot, VmConfig vm, Stop stop) {
+    private StateTable findLayoutAndRead(VmConfig vm, Rerun rerun) {
         Runner withoutLayout = run.runner();
         VmConfig vmWithLayout;
         try {
-            vmWithLayout = vm.withLayout(
-                    withoutLayout.image().cachedPerKernel(Layout.class, () -> StockLayout.read(withoutLayout)));
+            Layout layout = withoutLayout.image().cachedPerKernel(Layout.class, () -> StockLayout.read(withoutLayout));
+            vmWithLayout = vm.withLayout(layout);
         } catch (Unsupported | GuestException | Runner.Crash e) {
-            // The layout cannot be read. Release the guest, which may have crashed, and read the pages without a
-            // layout. The table then gives the reason.
+            // Release the guest, which may have crashed, and read what can be read without a layout.
             withoutLayout.close();
-            return StateTable.read(
-                    finding,
-                    callsBeforeSnapshot,
-                    new ShownKernel(withoutLayout, String.valueOf(e.getMessage())),
-                    /* base= */ null,
-                    stop);
+            String whyNotFullyReadable = String.valueOf(e.getMessage());
+            return readOn(new ShownKernel(withoutLayout, whyNotFullyReadable), /* base= */ null, rerun);
         }
-        try (Runner runner = new Runner(vmWithLayout)) {
-            return StateTable.read(
-                    finding, callsBeforeSnapshot, ShownKernel.of(runner, vmWithLayout), /* base= */ null, stop);
+        try (Runner withLayout = new Runner(vmWithLayout)) {
+            return readOn(ShownKernel.of(withLayout, vmWithLayout), /* base= */ null, rerun);
         }
+    }
+
+    private StateTable readOn(ShownKernel tested, @Nullable ShownKernel base, Rerun rerun) {
+        Stop stop = run.context().stop();
+        return StateTable.read(rerun.finding(), rerun.callsBeforeSnapshot(), tested, base, stop);
     }
 }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.report.ProgramReport;
+import dev.pagetwin.checker.linux.report.AddressSpaceNote;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
@@ -126,7 +126,7 @@ public record UserTests(
             // Tell the user if the kernel's config limits the address space that the programs can use.
             String config =
                     Directories.readLatin1(treeContext.kernels().patched().config());
-            ProgramReport.addressSpaceLimit(config)
+            AddressSpaceNote.forConfig(config)
                     .ifPresent(note -> run.summary().note(Topic.NOTE, note));
         }
         BitSet ranOnBase = treeContext == null ? new BitSet() : treeContext.ranOnBase();

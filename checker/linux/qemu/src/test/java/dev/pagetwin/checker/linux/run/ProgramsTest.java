@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.report.AddressSpaceNote;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.ProgramReport;
 import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
@@ -160,9 +161,9 @@ class ProgramsTest {
 
     @Test
     void namesTheOptionForMoreAddressSpace() {
-        assertThat(ProgramReport.addressSpaceLimit("CONFIG_ARM64_VA_BITS_39=y\nCONFIG_ARM64_VA_BITS=39\n")
+        assertThat(AddressSpaceNote.forConfig("CONFIG_ARM64_VA_BITS_39=y\nCONFIG_ARM64_VA_BITS=39\n")
                         .orElseThrow())
                 .contains("512 GiB", "CONFIG_ARM64_VA_BITS_48=y");
-        assertThat(ProgramReport.addressSpaceLimit("CONFIG_ARM64_VA_BITS=48\n")).isEmpty();
+        assertThat(AddressSpaceNote.forConfig("CONFIG_ARM64_VA_BITS=48\n")).isEmpty();
     }
 }
