@@ -98,7 +98,7 @@ public final class KernelCexPage {
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
-    public static String ofClaim(KernelCex run, String patchTitle, StateTable table) {
+    public static String htmlOfBrokenClaim(KernelCex run, String patchTitle, StateTable table) {
         return render(templateValues(run, patchTitle, table), /* replay= */ "");
     }
 
@@ -143,8 +143,8 @@ public final class KernelCexPage {
 
     /** Adds what surrounds the rows of the steps: the table's columns, and the remarks above and below it. */
     private static void putColumnsAndFootnotes(Map<String, Object> values, StateTable table, Program program) {
-        values.put("hasPages", !table.steps().isEmpty());
-        values.put("hasBase", table.hasBase() && !table.steps().isEmpty());
+        values.put("hasPages", !table.rowsByLastCall().isEmpty());
+        values.put("hasBase", table.hasBase() && !table.rowsByLastCall().isEmpty());
         values.put(
                 "dependsOnTiming", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
         values.put(
@@ -198,10 +198,10 @@ public final class KernelCexPage {
             }
             int lastCall = number - 1;
             // The pages that the step has changed; null if no page was read after this step.
-            List<StateTable.PageRow> pages = table.steps().get(lastCall);
+            List<StateTable.PageRow> pages = table.rowsByLastCall().get(lastCall);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
             List<String> remarks = VmaChanges.between(before, after);
-            if (pages == null && !table.steps().isEmpty()) {
+            if (pages == null && !table.rowsByLastCall().isEmpty()) {
                 remarks.add("not read");
             } else if (pages != null && pages.isEmpty() && remarks.isEmpty()) {
                 remarks.add("no page has changed");

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #writeFileAndSummarise} writes the complete form to a file, and gives the terminal the brief form;
- *   <li>{@link #resultWithAllNotes} and {@link #resultWithMajorNotes} write no file. The terminal gets the notes of the
+ *   <li>{@link #resultWithCompleteNotes} and {@link #resultWithBriefNotes} write no file. The terminal gets the notes of the
  *       complete or of the brief form.
  * </ul>
  *
@@ -80,9 +80,9 @@ public record KernelReport(
      *
      * @param extent how much was tested, as text for the user, such as {@code 900 transitions, 80 schedules}
      * @param json makes the search's part of the JSON report: a record, which is serialised as it is
-     * @param matrix makes the record from which the HTML report draws its tables of states and calls
+     * @param htmlTables makes the record from which the HTML report draws its tables of states and calls
      */
-    public record SearchDescription(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
+    public record SearchDescription(String extent, Supplier<Record> json, Supplier<Record> htmlTables) {}
 
     /**
      * Returns a copy with more details.
@@ -123,17 +123,17 @@ public record KernelReport(
      * Returns the result for a command that writes no report file. Such a command prints each test's result itself, so
      * the text repeats neither the tests' output nor the behaviour changes.
      */
-    public RunResult resultWithAllNotes() {
+    public RunResult resultWithCompleteNotes() {
         List<Note> withoutOutput =
                 notes.stream().filter(note -> note.topic() != Topic.OUTPUT).toList();
         return toResult(NoteRows.complete(withoutOutput).linesWithoutChanges());
     }
 
     /**
-     * Returns the result for the command {@code linux run}. It is like {@link #resultWithAllNotes}, but without the
+     * Returns the result for the command {@code linux run}. It is like {@link #resultWithCompleteNotes}, but without the
      * description of the search, and without notes of relevance {@link Relevance#DETAIL}.
      */
-    public RunResult resultWithMajorNotes() {
+    public RunResult resultWithBriefNotes() {
         List<Note> briefNotes = notes.stream().filter(Note::isInBriefForm).toList();
         KernelReport shortened = new KernelReport(
                 patchTitle,
@@ -145,7 +145,7 @@ public record KernelReport(
                 briefNotes,
                 counters,
                 passMessage);
-        return shortened.resultWithAllNotes();
+        return shortened.resultWithCompleteNotes();
     }
 
     /** The result of the command, with these lines as its summary. */

@@ -102,7 +102,7 @@ record KernelReportFormats(KernelReport report) {
                         Objects.requireNonNullElse(report.coverage(), CoverageReport.EMPTY),
                         briefRows.linesWithoutChanges(),
                         completeLines(),
-                        search == null ? null : search.matrix().get())
+                        search == null ? null : search.htmlTables().get())
                 .html();
     }
 }

@@ -139,7 +139,7 @@ public final class KernelSummary {
     }
 
     /** Decides whether a litmus test's table of outcomes goes into its result, or into a comparison of kernels. */
-    public TableDisplay tableDisplay() {
+    public TableDisplay litmusTableDisplay() {
         return litmusTables;
     }
 
@@ -244,7 +244,7 @@ public final class KernelSummary {
     }
 
     /** The title of the series under test; empty without one. */
-    public String patch() {
+    public String patchTitle() {
         return patchTitle;
     }
 
@@ -325,13 +325,13 @@ public final class KernelSummary {
     }
 
     /** Takes over the notes and caveats of another summary, such as that of the build. */
-    public void addNotes(KernelSummary other) {
+    public void addNotesAndCaveats(KernelSummary other) {
         notes.addAll(other.notes);
         caveats.addAll(other.caveats);
     }
 
     /** Adds the results and notes of one kernel, in a run that tests several kernels. */
-    public void addKernel(String name, KernelSummary kernel) {
+    public void addResultsOfKernel(String name, KernelSummary kernel) {
         kernel.tests.forEach(test -> addWithDetails(test.withName(test.name() + " on " + name)));
         // The OUTPUT notes have the details of the tests, which the line above has added with the kernel's name.
         kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);

@@ -56,7 +56,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
      */
     public List<String> detail(@Nullable Path file) {
         boolean withheld = mustWithholdOutput();
-        List<String> output = outputLines(judgement.run());
+        List<String> output = outputLines(judgement.onTested());
         List<String> kernelLog = kernelLogLines();
         List<String> lines = new ArrayList<>();
         if (withheld) {
@@ -65,7 +65,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             lines.addAll(excerpt(output));
             kernelLog.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
-        if (judgement.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
+        if (judgement.onTested().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
             // The leak check repeats the program and watches the kernel's counters, so the program itself may be at
             // fault.
             lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
@@ -74,7 +74,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             lines.add("  complete output: " + file);
         }
         lines.addAll(describeBase());
-        lines.addAll(Wrap.words("  ", "checked: " + judgement.run().descriptionOfChecks()));
+        lines.addAll(Wrap.words("  ", "checked: " + judgement.onTested().descriptionOfChecks()));
         return lines;
     }
 
@@ -85,7 +85,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
 
     private boolean hasLongOutput() {
         return Math.max(
-                        outputLines(judgement.run()).size(),
+                        outputLines(judgement.onTested()).size(),
                         differingOutputOfBase().size())
                 > OUTPUT_LINES_SHOWN;
     }
@@ -97,7 +97,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
             return List.of();
         }
         String heading = "  base: " + TestOutput.summaryOf(onBase);
-        if (onBase.output().equals(judgement.run().output())) {
+        if (onBase.output().equals(judgement.onTested().output())) {
             return List.of(heading);
         }
         if (onBase.output().isEmpty()) {
@@ -119,7 +119,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
         if (onBase == null || !onBase.failures().isEmpty()) {
             return List.of();
         }
-        return onBase.output().equals(judgement.run().output()) ? List.of() : outputLines(onBase);
+        return onBase.output().equals(judgement.onTested().output()) ? List.of() : outputLines(onBase);
     }
 
     /** The lines of some output, as a report quotes them. */
@@ -174,9 +174,9 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
 
     /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */
     public String completeOutput() {
-        List<String> lines = new ArrayList<>(outputLines(judgement.run()));
+        List<String> lines = new ArrayList<>(outputLines(judgement.onTested()));
         lines.addAll(kernelLogLines());
-        judgement.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
+        judgement.onTested().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
         differingOutputOfBase().forEach(line -> lines.add("  base: " + line));
         return String.join("\n", lines) + "\n";
     }
@@ -191,7 +191,7 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     private List<String> kernelLogLines() {
-        return judgement.run().log().lines().map(line -> "  kernel: " + line).toList();
+        return judgement.onTested().log().lines().map(line -> "  kernel: " + line).toList();
     }
 
     /** Whether one of the problems may be a security bug, so that the output must stay private. */

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.report.SearchReport.ReportedChange;
-import dev.pagetwin.checker.linux.search.Scheduler.Row;
+import dev.pagetwin.checker.linux.search.Scheduler.StrategyTotals;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.triage.compare.Change;
@@ -30,7 +30,7 @@ record SearchJson(
         long compared,
         @Json.OmitNull @Nullable List<ChangeJson> behaviourChanges) {
     static SearchJson of(
-            List<Row> rows, List<Transition> transitions, long stateCount, @Nullable List<ReportedChange> changes) {
+            List<StrategyTotals> rows, List<Transition> transitions, long stateCount, @Nullable List<ReportedChange> changes) {
         return new SearchJson(
                 rows.stream().map(StrategyJson::of).toList(),
                 stateCount,
@@ -48,8 +48,8 @@ record SearchJson(
      * @param steps the cost of the tests that have run; one step is the work of an average call
      */
     record StrategyJson(String name, long run, long possible, long steps) {
-        static StrategyJson of(Row row) {
-            return new StrategyJson(row.strategy().toString(), row.run(), row.possible(), row.cost());
+        static StrategyJson of(StrategyTotals row) {
+            return new StrategyJson(row.strategy().toString(), row.testsRun(), row.possible(), row.cost());
         }
     }
 

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.DifferingStates;
-import dev.pagetwin.checker.linux.search.Scheduler.Row;
+import dev.pagetwin.checker.linux.search.Scheduler.StrategyTotals;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
@@ -44,7 +44,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record SearchReport(
         Corpus corpus,
-        List<Row> strategyRows,
+        List<StrategyTotals> strategyRows,
         List<StartState> starts,
         int exploreDepth,
         @Nullable Comparison comparison,
@@ -131,8 +131,8 @@ public record SearchReport(
     /** Says how many tests each strategy has run, such as {@code 900 transitions, 80 schedules}. */
     private String describeTestsRun() {
         return strategyRows.stream()
-                .filter(row -> row.run() > 0)
-                .map(row -> Phrases.count(row.run(), row.strategy().unit()))
+                .filter(row -> row.testsRun() > 0)
+                .map(row -> Phrases.count(row.testsRun(), row.strategy().unit()))
                 .collect(Collectors.joining(", "));
     }
 
@@ -140,15 +140,15 @@ public record SearchReport(
     private void noteStrategies(KernelSummary summary) {
         String format = "%-15s %9s %-17s%14s %9s";
         summary.note(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
-        for (Row row : strategyRows) {
+        for (StrategyTotals row : strategyRows) {
             // row.possible() is only an estimate, or 0 if there is no bound. But a finished explore has run every
             // possible transition, which is what the DIRECTED strategy counts. There the number run is exact.
-            long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
+            long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.testsRun() : row.possible();
             summary.note(
                     Topic.TESTED,
                     format.formatted(
                             row.strategy(),
-                            withCommas(row.run()),
+                            withCommas(row.testsRun()),
                             row.strategy().unit() + "s",
                             possible == 0 ? "-" : withCommas(possible),
                             withCommas(row.cost())));

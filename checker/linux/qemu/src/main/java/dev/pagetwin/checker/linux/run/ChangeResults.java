@@ -57,7 +57,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
                         .withDetail(String.join("\n", ChangeText.details(change, transitions)));
                 boolean withheld = Redaction.withholds(example);
                 Path file = run.failureReporter().path(name + Counterexamples.EXTENSION, withheld);
-                test = new FailurePageStates(run)
+                test = new PageStateExplainer(run)
                         .withHtmlReport(test, example, run.failureReporter().cex(example, file));
                 boolean isWritten = run.failureReporter().writeCounterexample(example, file, withheld);
                 tests.add(isWritten ? test.withCounterexample(file) : test);

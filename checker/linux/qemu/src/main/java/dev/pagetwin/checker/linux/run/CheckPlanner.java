@@ -114,10 +114,10 @@ record CheckPlanner(
             List<Scheduler.Share> usualShares, SearchPlan plan, List<KernelInput> replayedFirst) {
         LinkedList<Scheduler.Share> shares = new LinkedList<>(usualShares);
         if (!transitionsOfPreviousSearch().isEmpty()) {
-            shares.addLast(plan.forGiven(runnable(transitionsOfPreviousSearch())));
+            shares.addLast(plan.urgentShareOfTransitions(runnable(transitionsOfPreviousSearch())));
         }
         if (!replayedFirst.isEmpty()) {
-            shares.addFirst(plan.forRelated(replayedFirst));
+            shares.addFirst(plan.urgentShareOfReplays(replayedFirst));
         }
         return new ArrayList<>(shares);
     }
@@ -165,7 +165,7 @@ record CheckPlanner(
     private List<State> transitionsReachingPatch(@Nullable Index index) {
         List<State> transitions = new ArrayList<>(transitionsOfPreviousSearch());
         if (index != null) {
-            transitions.addAll(index.programsEntering(setup::isChangedByPatch));
+            transitions.addAll(index.transitionsEntering(setup::isChangedByPatch));
         }
         return runnable(transitions);
     }

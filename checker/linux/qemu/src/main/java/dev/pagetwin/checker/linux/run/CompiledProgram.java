@@ -24,7 +24,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A user's C program or a kernel selftest that is compiled and ready to run. {@link #run} boots guests that have the
+ * A user's C program or a kernel selftest that is compiled and ready to run. {@link #runAndReport} boots guests that have the
  * program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the kernel
  * without the patch), and turns the problems that it finds into test results.
  *
@@ -48,7 +48,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
     private static final String HUGETLB_POOL = "hugepagesz=2M hugepages=16 ";
 
     /** Runs the program in guests of its own. Returns its coverage of the base, with a bit per kernel instruction. */
-    BitSet run(KernelRun run) {
+    BitSet runAndReport(KernelRun run) {
         BitSet ranOnBase = new BitSet();
         VmConfig vm = run.target().vm();
         Directories.withTemporary(Directories.parent(vm.initramfs()), workDirectory -> {
@@ -115,7 +115,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         int lastIndex = tests.size() - 1;
         tests.subList(0, lastIndex).forEach(summary::add);
         summary.addWithDetails(withOutput(tests.get(lastIndex), judgement, run));
-        summary.addRulesForReview(judgement.run().rulesForReview());
+        summary.addRulesForReview(judgement.onTested().rulesForReview());
         for (ProgramJudgement.Problem problem : judgement.problems()) {
             if (problem.blame() == ProgramJudgement.Blame.KNOWN) {
                 summary.note(Topic.KNOWN, name + ": " + judgement.publicText(problem));
@@ -149,7 +149,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
                 tests.add(test);
             }
         }
-        ProgramEnd end = new ProgramEnd(name, judgement.run());
+        ProgramEnd end = new ProgramEnd(name, judgement.onTested());
         if (mustReportEnd(end, tests, accepted)) {
             tests.add(VerdictTable.judge(end));
         }

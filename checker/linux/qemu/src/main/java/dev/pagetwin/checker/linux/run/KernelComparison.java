@@ -75,7 +75,7 @@ public final class KernelComparison implements OpenKernel {
         });
 
         // The results and notes of the single columns follow the tables.
-        kernelSummaries.forEach(summary::addKernel);
+        kernelSummaries.forEach(summary::addResultsOfKernel);
         designResult.tests().forEach(summary::addWithDetails);
         if (!designResult.summary().isEmpty()) {
             summary.note(Topic.NOTE, String.join(" ", designResult.summary()));
@@ -88,7 +88,7 @@ public final class KernelComparison implements OpenKernel {
         if (tables.values().stream().anyMatch(JointTable::hasGaps)) {
             summary.addCaveat("pagetwin's model has a gap");
         }
-        return summary.report(summary.tests(), context, UserTests.PASSED).resultWithMajorNotes();
+        return summary.report(summary.tests(), context, UserTests.PASSED).resultWithBriefNotes();
     }
 
     /** Runs the tests on one kernel, and adds its column to their tables. */
@@ -97,7 +97,7 @@ public final class KernelComparison implements OpenKernel {
         RunContext namedContext = context.withProgress(OverallProgress.restartedFor(context, name));
         KernelSummary summary = new KernelSummary();
         // Keep the table of each litmus test out of this summary. Add it as a column to that test's joint table.
-        summary.tableDisplay().divertTo(outcomes -> {
+        summary.litmusTableDisplay().divertTo(outcomes -> {
             JointTable jointTable = tables.computeIfAbsent(outcomes.test().name(), testName -> new JointTable());
             jointTable.add(name, outcomes);
         });

@@ -157,7 +157,7 @@ public final class KernelReplay {
             if (differsFromFile(finding, input)) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
-            run.addBugResult(bug, new FailurePageStates(run).withPageStates(test, bug));
+            run.addBugResult(bug, new PageStateExplainer(run).explainBug(test, bug));
             if (context.failsRun(test)) {
                 return bug.finding();
             }

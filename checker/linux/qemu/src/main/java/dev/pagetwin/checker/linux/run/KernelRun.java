@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param judge repeats a failure, minimises its program, and decides whether the failure is new
  * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
- * @param stateTables the cache of {@link FailurePageStates}: for a failure, the state of its program's pages after each
+ * @param stateTables the cache of {@link PageStateExplainer}: for a failure, the state of its program's pages after each
  *     call
  * @param samplePrograms the failing programs, and a few programs for each path through the patch. Lines that the patch
  *     deletes exist only in the base, so these programs later run there to measure the coverage of those lines
@@ -88,7 +88,7 @@ public record KernelRun(
         boolean needsOwnResult = bug.isKnown() || reportedBugs.stream().noneMatch(seen -> seen.covers(bug));
         if (needsOwnResult) {
             TestResult plainResult = failureReporter().resultWithCounterexample(bug);
-            TestResult test = new FailurePageStates(this).withPageStates(plainResult, bug);
+            TestResult test = new PageStateExplainer(this).explainBug(plainResult, bug);
             boolean withheld = failureReporter().isWithheld(bug);
             // The attempts are the judge's log: repeating the failure, shrinking it, and trying it on the base.
             if (!bug.attempts().isEmpty()) {

@@ -57,7 +57,7 @@ public record KernelTarget(
             @Override
             public RunResult run(UserTests tests, RunContext context) {
                 Consumer<KernelRun> command = run -> tests.run(run, /* treeContext= */ null, /* progressShare= */ 1);
-                return runOn(guests, context, command, UserTests.PASSED).resultWithMajorNotes();
+                return runOn(guests, context, command, UserTests.PASSED).resultWithBriefNotes();
             }
 
             @Override
@@ -79,14 +79,14 @@ public record KernelTarget(
         debug.check(inputs);
         Consumer<KernelRun> command = run -> new KernelReplay(run)
                 .replay(inputs, /* noFunctionalChange= */ false, new Debugger(run, debug, /* built= */ null));
-        return runInNewGuests(context, command, /* passMessage= */ "").resultWithAllNotes();
+        return runInNewGuests(context, command, /* passMessage= */ "").resultWithCompleteNotes();
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(file);
         return runInNewGuests(context, run -> new KernelShrink(run).shrink(calls, file), KernelShrink.SHRUNK)
-                .resultWithAllNotes();
+                .resultWithCompleteNotes();
     }
 
     /** Runs a command in guests that are shut down afterwards. */

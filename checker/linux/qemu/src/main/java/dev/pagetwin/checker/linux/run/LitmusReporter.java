@@ -67,7 +67,7 @@ record LitmusReporter(
         TestResult verdict = bug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(bug);
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skippedCases)));
         // If several kernels are compared, the summary shows one joint table in place of each kernel's own table.
-        boolean attachesTable = summary.tableDisplay().isInTestResult() && !triage.hasPossibleSecurityBug();
+        boolean attachesTable = summary.litmusTableDisplay().isInTestResult() && !triage.hasPossibleSecurityBug();
         summary.addWithDetails(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
         // A new bug ends the runs early. An outcome that must occur may then be missing only because its run was never
         // made. So after a new bug, report only the claims that have definitely failed.
@@ -89,7 +89,7 @@ record LitmusReporter(
      */
     private List<TestResult> judgeUnmetClaims() {
         boolean showsCases = !triage.hasPossibleSecurityBug();
-        FailurePageStates pageStates = new FailurePageStates(run);
+        PageStateExplainer pageStates = new PageStateExplainer(run);
         List<TestResult> results = new ArrayList<>();
         for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
             TestResult result = LitmusVerdicts.judge(new OpenClaim(unmet));
@@ -125,7 +125,7 @@ record LitmusReporter(
             lines.addAll(test().questionLines());
             lines.addAll(writePrivately(table.lines()));
         } else {
-            lines.addAll(run.summary().tableDisplay().showOrDivert(table));
+            lines.addAll(run.summary().litmusTableDisplay().showOrDivert(table));
             // A witness describes a run that had an outcome that the test says must occur.
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }

@@ -47,7 +47,7 @@ record SearchReporter(
         keepSamples();
         List<SearchReport.ReportedChange> changes = reportBehaviourChanges(policy);
 
-        List<Scheduler.Row> strategyRows = search.scheduler().rows();
+        List<Scheduler.StrategyTotals> strategyRows = search.scheduler().rows();
         boolean finishedWithoutNewFailure = comparison != null && triage.areAllBugsKnown();
         if (finishedWithoutNewFailure) {
             // This result says whether the search has tested enough for a PASS.

@@ -131,7 +131,7 @@ public record UserTests(
         }
         BitSet ranOnBase = treeContext == null ? new BitSet() : treeContext.ranOnBase();
         for (int i = 0; i < compiled.size() && !run.context().stop().shouldStop(); i++) {
-            BitSet baseInstructions = compiled.get(i).run(run);
+            BitSet baseInstructions = compiled.get(i).runAndReport(run);
             ranOnBase.or(baseInstructions);
         }
     }

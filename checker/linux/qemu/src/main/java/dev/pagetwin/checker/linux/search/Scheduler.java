@@ -58,12 +58,12 @@ public final class Scheduler {
     /**
      * The statistics of one kind of test, as a row of the report.
      *
-     * @param run the number of tests that were run
+     * @param testsRun the number of tests that were run
      * @param possible how many tests there are in all, or 0 if that is unknown
      * @param cost in steps
      * @param leftOut for each description of tests that were not run, the number of those tests
      */
-    public record Row(Strategy strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
+    public record StrategyTotals(Strategy strategy, long testsRun, long possible, long cost, Map<String, Long> leftOut) {}
 
     private record Running(SourceAccount account, Job job) {}
 
@@ -203,7 +203,7 @@ public final class Scheduler {
     }
 
     /** Returns a row for each strategy that has a share. */
-    public List<Row> rows() {
+    public List<StrategyTotals> rows() {
         return accounts.stream()
                 .map(SourceAccount::strategy)
                 .distinct()

@@ -66,7 +66,7 @@ final class SourceAccount {
     }
 
     /** Sums the statistics of the accounts that belong to a strategy, and returns them as a row of the report. */
-    static Scheduler.Row summarize(Strategy strategy, List<SourceAccount> accounts) {
+    static Scheduler.StrategyTotals summarize(Strategy strategy, List<SourceAccount> accounts) {
         long testsRun = 0;
         long possibleTests = 0;
         long steps = 0;
@@ -81,6 +81,6 @@ final class SourceAccount {
         }
         // A total of 0 means that the number of possible tests is unknown. Otherwise it is at least the number run.
         long possibleOrUnknown = possibleTests == 0 ? 0 : Math.max(testsRun, possibleTests);
-        return new Scheduler.Row(strategy, testsRun, possibleOrUnknown, steps, leftOut);
+        return new Scheduler.StrategyTotals(strategy, testsRun, possibleOrUnknown, steps, leftOut);
     }
 }

@@ -15,11 +15,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * is run several times, each time with another delay after the boot: its <i>start time</i>. The patch is to blame only
  * if the problem repeats with the patch and never shows on the base.
  *
- * @param run the first run on the patched kernel
+ * @param onTested the first run on the patched kernel
  * @param onBase the first run on the base; null if there is no base
  * @param problems what has gone wrong in the first run on the patched kernel
  */
-public record ProgramJudgement(Execution run, @Nullable Execution onBase, List<Problem> problems) {
+public record ProgramJudgement(Execution onTested, @Nullable Execution onBase, List<Problem> problems) {
     /** How many start times are tried. To be blamed on the patch, a complaint must show at all of them. */
     public static final int STARTS = 5;
 

@@ -40,7 +40,7 @@ public sealed interface ExtentEvidence extends Evidence {
          * @param corpus the record of what the search has run
          * @param strategyRows the statistics of each strategy, which is one way of generating tests
          */
-        public static SearchExtent of(Corpus corpus, List<Scheduler.Row> strategyRows) {
+        public static SearchExtent of(Corpus corpus, List<Scheduler.StrategyTotals> strategyRows) {
             // There are two kinds of program. Random programs are only counted. The others are listed as transitions:
             // such a program leads to a known state, and tries one more call there.
             Statistics counts = corpus.total().statistics();
@@ -48,7 +48,7 @@ public sealed interface ExtentEvidence extends Evidence {
             long abandonedTransitions = transitions.stream()
                     .filter(transition -> transition.result() == Transition.Result.ABANDONED)
                     .count();
-            long testsRun = strategyRows.stream().mapToLong(Scheduler.Row::run).sum();
+            long testsRun = strategyRows.stream().mapToLong(Scheduler.StrategyTotals::testsRun).sum();
             long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
             long abandonedRandomPrograms = counts.sum(CounterGroup.ABANDONED);
             long abandonedPrograms = abandonedTransitions + abandonedRandomPrograms;

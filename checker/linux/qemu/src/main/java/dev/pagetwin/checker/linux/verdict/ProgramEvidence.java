@@ -40,7 +40,7 @@ public sealed interface ProgramEvidence extends Evidence {
             // excuse its failure with the patch.
             boolean newTestFails = problem.failure() == null && !isSelftestOfBase;
             boolean baseHasProblemToo = problem.blame() == ProgramJudgement.Blame.KNOWN;
-            return baseHasProblemToo && !newTestFails && runs.run().hasEnded();
+            return baseHasProblemToo && !newTestFails && runs.onTested().hasEnded();
         }
 
         /** Whether the runs fall short of showing that the patch causes the problem. */

@@ -87,7 +87,7 @@ class KernelSummaryTest {
     private static RunResult concluded(RunContext context, TestResult... tests) {
         return new KernelSummary()
                 .report(List.of(tests), context, "all is well")
-                .resultWithAllNotes();
+                .resultWithCompleteNotes();
     }
 
     @Test
@@ -265,13 +265,13 @@ class KernelSummaryTest {
     @Test
     void aRuleWithoutAHarmAsksForReviewAtTheLevelOfTheGuestCpu() {
         KernelReport report = reportOf(searched("unflushed-upgrade 2 on mmap", ""));
-        assertThat(report.resultWithAllNotes().lastLine())
+        assertThat(report.resultWithCompleteNotes().lastLine())
                 .isEqualTo("PASS: all is well; BlockFlushedBeforeSet needs review");
         assertThat(report.notes())
                 .anyMatch(note -> note.topic() == Topic.REVIEW && note.text().contains("RJQQTC"))
                 .anyMatch(note -> note.text().contains("rules at BBM level 2"));
         assertThat(reportOf(searched("", "unflushed-upgrade on mmap"))
-                        .resultWithAllNotes()
+                        .resultWithCompleteNotes()
                         .lastLine())
                 .isEqualTo("PASS: all is well");
     }

@@ -59,7 +59,7 @@ public final class FakeSearch implements Scheduler.Listener {
     private List<KernelInput> inputs = List.of();
     private List<StartState> starts = STARTS;
     private Dice dice = new Dice(1);
-    private List<Scheduler.Row> rows = List.of();
+    private List<Scheduler.StrategyTotals> rows = List.of();
 
     public FakeSearch(Kernels kernels) {
         BitSet changedCode = new BitSet();
@@ -195,7 +195,7 @@ public final class FakeSearch implements Scheduler.Listener {
         return bugs().stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
     }
 
-    public List<Scheduler.Row> rows() {
+    public List<Scheduler.StrategyTotals> rows() {
         return rows;
     }
 

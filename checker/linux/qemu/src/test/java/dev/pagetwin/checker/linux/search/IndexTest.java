@@ -58,10 +58,10 @@ public class IndexTest {
 
     @Test
     void aPathHasItsCheapestProgramAndAnInjectedFailureOnlyIfItNeedsOne() {
-        assertThat(INDEX.programsEntering(named("madvise.cold")))
+        assertThat(INDEX.transitionsEntering(named("madvise.cold")))
                 .startsWith(State.parse("default; fork; madvise.cold"))
                 .noneMatch(state -> state.lastMove().hasInjectedFailure());
-        assertThat(INDEX.programsEntering(named("mprotect")))
+        assertThat(INDEX.transitionsEntering(named("mprotect")))
                 .containsExactly(State.parse("default; mprotect fail-nth=1"));
     }
 
@@ -70,7 +70,7 @@ public class IndexTest {
         assertThat(INDEX.failures())
                 .extracting(finding -> finding.failure().title())
                 .containsExactly("WARNING in made_up");
-        assertThat(INDEX.programsEntering(named("mlock"))).isEmpty();
+        assertThat(INDEX.transitionsEntering(named("mlock"))).isEmpty();
     }
 
     @Test
@@ -84,7 +84,7 @@ public class IndexTest {
     @Test
     void indexedProgramsLeadASearchToThePatch() {
         FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
-        List<State> seeds = INDEX.programsEntering(named("madvise.cold"));
+        List<State> seeds = INDEX.transitionsEntering(named("madvise.cold"));
         List<Share> shares = new SearchPlan(search.corpus, FakeSearch.STARTS, seeds, List.of(), new Dice(1))
                 .forCheck(Set.of(Strategy.DIRECTED), Set.of(), List.of());
         assertThat(search.run(SearchBudget.of(SearchBudget.STEPS_PER_JOB), shares)
@@ -94,7 +94,7 @@ public class IndexTest {
 
     @Test
     void aCostlierProgramIsKeptOnlyForANewValue() {
-        assertThat(INDEX.programsEntering(named("munlock")))
+        assertThat(INDEX.transitionsEntering(named("munlock")))
                 .containsExactly(State.parse("default; munlock"), State.parse("backing=shared; fork; munlock"));
     }
 

@@ -105,7 +105,7 @@ class SchedulerTest {
         long longest = search.results.stream().mapToLong(JobResult::steps).max().orElseThrow();
         // The rules on reclaim and mlock add 2 %, and may end with a whole job.
         assertThat(search.count(Counter.STEPS)).isBetween(STEPS, STEPS * 102 / 100 + 2 * longest);
-        assertThat(search.rows()).allMatch(row -> row.run() > 0);
+        assertThat(search.rows()).allMatch(row -> row.testsRun() > 0);
         assertThat(search.bugs()).isEmpty();
     }
 

@@ -109,7 +109,7 @@ final class Attribution {
             while (deservesBuild(query, failures.contains(query))) {
                 if (kernelsBuilt == 0) {
                     // Show the verdict before the first build, which keeps the user waiting.
-                    context.progress().decided(report.resultWithAllNotes().lastLine());
+                    context.progress().decided(report.resultWithCompleteNotes().lastLine());
                 }
                 testNextVersion(query, queries);
             }

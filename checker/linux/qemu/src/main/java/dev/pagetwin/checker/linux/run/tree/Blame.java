@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.finding.FindingCoverage;
 import dev.pagetwin.checker.linux.report.LikeliestLine;
 import dev.pagetwin.checker.linux.report.PatchReport;
 import dev.pagetwin.checker.linux.report.Topic;
-import dev.pagetwin.checker.linux.run.FailurePageStates;
+import dev.pagetwin.checker.linux.run.PageStateExplainer;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
@@ -134,9 +134,9 @@ final class Blame {
         KernelCex cex = run.failureReporter().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
         FailingProgramRuns reruns = new FailingProgramRuns(pair, base);
         PatchReport.CodeThatRan ran = changedCodeRunBy(finding, reruns);
-        FailurePageStates pageStates = new FailurePageStates(run);
+        PageStateExplainer pageStates = new PageStateExplainer(run);
         TestResult withHtml = pageStates.withHtmlReport(test, finding, cex);
-        StateTable pages = pageStates.table(finding);
+        StateTable pages = pageStates.cachedTable(finding);
         // Make and test the reproducer now. By the time that bisection has found the patch, the VMs are shut down.
         Reproducers.Reproducer reproducer = file == null ? null : reruns.makeReproducer(cex, run);
         // Tells the bisection which patches have code that the failure runs.

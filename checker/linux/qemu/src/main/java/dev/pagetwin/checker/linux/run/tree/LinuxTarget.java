@@ -134,14 +134,14 @@ public record LinuxTarget(
                 .map(KernelInputs::read)
                 .toList();
         debug.check(inputs);
-        return run(context, run -> run.replay(inputs, debug).resultWithAllNotes());
+        return run(context, run -> run.replay(inputs, debug).resultWithCompleteNotes());
     }
 
     /** @throws BadInput if the file is not a kernel counterexample, or both it and the patch are standard input */
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(requireSeparateInput(file));
-        return run(context, run -> run.shrink(calls, file).resultWithAllNotes());
+        return run(context, run -> run.shrink(calls, file).resultWithCompleteNotes());
     }
 
     /** Returns the path of a counterexample, after checking that it and the patch are not both standard input. */

@@ -63,7 +63,7 @@ final class OpenSeries implements OpenKernel {
         return run(
                 tests,
                 context,
-                (linuxRun, compiledTests) -> linuxRun.run(compiledTests).resultWithMajorNotes());
+                (linuxRun, compiledTests) -> linuxRun.run(compiledTests).resultWithBriefNotes());
     }
 
     /**
@@ -183,7 +183,7 @@ final class OpenSeries implements OpenKernel {
         if (built == null) {
             built = build(series, context);
         }
-        summary.addNotes(buildNotes);
+        summary.addNotesAndCaveats(buildNotes);
         return new LinuxRun(Session.first(built, context, summary), guests, modelFailures);
     }
 

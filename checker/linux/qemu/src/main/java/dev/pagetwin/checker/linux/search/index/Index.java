@@ -66,7 +66,7 @@ public record Index(List<String> programs, int[] passing, List<Row> rows, List<F
     }
 
     /** Returns the programs that enter the wanted functions: the first of each function, then the second, and so on. */
-    public List<State> programsEntering(Predicate<KernelFunction> wanted) {
+    public List<State> transitionsEntering(Predicate<KernelFunction> wanted) {
         List<List<Integer>> found = rows.stream()
                 .filter(row -> wanted.test(row.function))
                 .map(row -> IntStream.of(row.programs).boxed().toList())

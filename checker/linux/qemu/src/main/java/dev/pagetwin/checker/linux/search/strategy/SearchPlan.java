@@ -128,16 +128,16 @@ public record SearchPlan(
      * Returns an extra share for a check, which tests the given transitions. Its weight equals that of all the everyday
      * work, so it gets half of the budget until all its transitions have run.
      */
-    public Share forGiven(List<State> transitions) {
+    public Share urgentShareOfTransitions(List<State> transitions) {
         return new Share(
                 Strategy.DIRECTED, 100, new SeedTransitions(new TransitionPlanner(corpus, dice.split()), transitions));
     }
 
     /**
-     * Returns an extra share that replays the counterexamples about a changed function. As in {@link #forGiven}, it
+     * Returns an extra share that replays the counterexamples about a changed function. As in {@link #urgentShareOfTransitions}, it
      * gets half of the budget until all of them have run.
      */
-    public Share forRelated(List<KernelInput> related) {
+    public Share urgentShareOfReplays(List<KernelInput> related) {
         return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));
     }
 

@@ -73,7 +73,7 @@ final class DifferenceText {
         if (differences.size() > MAX_DIFFERENCES) {
             lines.add("And " + (differences.size() - MAX_DIFFERENCES) + " more, which replay --html shows.");
         }
-        boolean noPageWasRead = table.steps().isEmpty();
+        boolean noPageWasRead = table.rowsByLastCall().isEmpty();
         if (noPageWasRead) {
             table.notes().forEach(note -> lines.addAll(Wrap.words("", note, WIDTH)));
         } else if (!table.whereReadingStopped().isEmpty()) {
@@ -88,7 +88,7 @@ final class DifferenceText {
     private List<Difference> differences() {
         record Key(String pages, String base, String patch) {}
         Map<Key, Difference> differences = new LinkedHashMap<>();
-        table.steps().forEach((call, rows) -> {
+        table.rowsByLastCall().forEach((call, rows) -> {
             for (PageRow row : rows) {
                 PageReading onBase = row.base();
                 PageReading onPatched = row.tested();

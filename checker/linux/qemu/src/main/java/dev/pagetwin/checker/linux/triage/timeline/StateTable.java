@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>{@link StateTableReader} makes the table, and {@link DifferenceText} says in words where the two kernels differ.
  *
- * @param steps the rows of each step. The key is the number of the step's last call, counted from 1. A step has rows
+ * @param rowsByLastCall the rows of each step. The key is the number of the step's last call, counted from 1. A step has rows
  *     only for the pages that it has changed, but the last step has rows for all pages in use. A step that was not read
  *     is missing.
  * @param hasBase whether there is a base to compare with
@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
-        SortedMap<Integer, List<PageRow>> steps,
+        SortedMap<Integer, List<PageRow>> rowsByLastCall,
         boolean hasBase,
         boolean isPartial,
         String whereReadingStopped,
@@ -71,7 +71,7 @@ public record StateTable(
 
     /** Finds the first step after which the kernels differ. Returns the number of its last call, or 0 for no step. */
     public int firstDifferingCall() {
-        for (Map.Entry<Integer, List<PageRow>> step : steps.entrySet()) {
+        for (Map.Entry<Integer, List<PageRow>> step : rowsByLastCall.entrySet()) {
             if (step.getValue().stream().anyMatch(PageRow::differs)) {
                 return step.getKey();
             }

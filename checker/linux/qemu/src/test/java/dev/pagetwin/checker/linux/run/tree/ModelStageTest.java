@@ -51,7 +51,7 @@ class ModelStageTest {
         KernelSummary summary = new KernelSummary();
         List<TestResult> tests = new ArrayList<>(List.of(PASSED));
         tests.addAll(new ModelStage(new FakeModel(files, ofModel), summary).run(Path.of(""), series, context));
-        return summary.report(tests, context, "no new failure").resultWithAllNotes();
+        return summary.report(tests, context, "no new failure").resultWithCompleteNotes();
     }
 
     private static RunResult reportOf(TestResult ofModel) {

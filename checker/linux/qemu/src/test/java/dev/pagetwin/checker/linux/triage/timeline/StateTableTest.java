@@ -47,8 +47,8 @@ class StateTableTest {
     @Test
     void framesAndSlotsAreShownButNotCompared() {
         StateTable table = table(SWAPOFF, "");
-        PageRow mapped = table.steps().get(2).get(0);
-        PageRow swapped = table.steps().get(3).get(0);
+        PageRow mapped = table.rowsByLastCall().get(2).get(0);
+        PageRow swapped = table.rowsByLastCall().get(3).get(0);
 
         assertThat(List.of(mapped.base().frame(), mapped.tested().frame())).containsExactly("0x100", "0x200");
         assertThat(List.of(swapped.base().slot(), swapped.tested().slot())).containsExactly("0:256", "0:512");
@@ -84,17 +84,17 @@ class StateTableTest {
                         + " fork child=B; munmap mm=B va=3; read",
                 "");
 
-        assertThat(table.steps().get(1)).isEmpty();
-        assertThat(table.steps().get(3)).extracting(PageRow::pages).containsExactly("mm=A va=1");
-        assertThat(table.steps().get(5)).extracting(PageRow::pages).containsExactly("mm=A va=3", "mm=B va=3");
-        assertThat(table.steps().get(6))
+        assertThat(table.rowsByLastCall().get(1)).isEmpty();
+        assertThat(table.rowsByLastCall().get(3)).extracting(PageRow::pages).containsExactly("mm=A va=1");
+        assertThat(table.rowsByLastCall().get(5)).extracting(PageRow::pages).containsExactly("mm=A va=3", "mm=B va=3");
+        assertThat(table.rowsByLastCall().get(6))
                 .extracting(PageRow::pages)
                 .containsExactly("mm=A va=0,2", "mm=A va=1", "mm=A va=3", "mm=B va=0,2", "mm=B va=1");
     }
 
     @Test
     void aRaceIsReadAfterAllItsCalls() {
-        assertThat(table("setup; mmap; store race=1; load; read", "").steps()).containsOnlyKeys(1, 3, 4);
+        assertThat(table("setup; mmap; store race=1; load; read", "").rowsByLastCall()).containsOnlyKeys(1, 3, 4);
     }
 
     @Test
@@ -111,7 +111,7 @@ class StateTableTest {
     @Test
     void leakedTagsHaveARowOfTheirOwn() {
         PageRow row = table("setup; mmap; munmap", "leaked-tags on munmap")
-                .steps()
+                .rowsByLastCall()
                 .get(2)
                 .get(0);
 
@@ -123,8 +123,8 @@ class StateTableTest {
     void afterAPanicOnlyTheBaseIsShown() {
         StateTable table = table(SWAPOFF, "panic made_up on swapoff");
 
-        assertThat(table.steps().get(4).get(0).base().words()).containsValue("anon");
-        assertThat(table.steps().get(4).get(0).tested()).isEqualTo(PageReading.UNREAD);
+        assertThat(table.rowsByLastCall().get(4).get(0).base().words()).containsValue("anon");
+        assertThat(table.rowsByLastCall().get(4).get(0).tested()).isEqualTo(PageReading.UNREAD);
         assertThat(table.notes()).containsExactly("Patch: No page was read from call 4 on: the kernel panicked.");
         String gap = "The patched kernel could not be read from call 4 on.";
         assertThat(table.differenceLines()).containsExactly(gap);
@@ -173,7 +173,7 @@ class StateTableTest {
             StateTable table =
                     StateTable.read(failingAtLastCall(SWAPOFF), 0, kernel(PATCHED), kernel(BASE + bug), Stop.NEVER);
 
-            assertThat(table.steps()).as(bug).isEmpty();
+            assertThat(table.rowsByLastCall()).as(bug).isEmpty();
             assertThat(table.notes()).singleElement().asString().contains("security bug");
         }
     }
@@ -215,7 +215,7 @@ class StateTableTest {
     void contentThatNoOracleJudgesIsNotRead() {
         StateTable table = table("setup unchecked=yes; mmap; store", "");
 
-        assertThat(table.steps().get(2).get(0).base().words())
+        assertThat(table.rowsByLastCall().get(2).get(0).base().words())
                 .containsValue("anon")
                 .doesNotContainKey(PageField.DATA);
         assertThat(table.notes()).singleElement().asString().contains("unchecked=yes");
@@ -260,6 +260,6 @@ class StateTableTest {
         assertThat(requests)
                 .containsSequence("restore", "runTo 3", "save", "restore")
                 .containsOnlyOnce("save");
-        assertThat(table.steps()).containsOnlyKeys(1, 2, 3, 4, 5);
+        assertThat(table.rowsByLastCall()).containsOnlyKeys(1, 2, 3, 4, 5);
     }
 }

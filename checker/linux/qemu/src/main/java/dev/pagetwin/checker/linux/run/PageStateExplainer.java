@@ -30,12 +30,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>if the user wants HTML, a report with the whole table.
  * </ul>
  */
-public record FailurePageStates(KernelRun run) {
+public record PageStateExplainer(KernelRun run) {
     /**
      * Adds the page states to the result of a bug, without changing whether it passes. The result is left as it is for
      * a known bug, and for a possible security bug, whose details must stay private.
      */
-    TestResult withPageStates(TestResult test, Bug bug) {
+    TestResult explainBug(TestResult test, Bug bug) {
         Finding finding = bug.finding();
         if (bug.isKnown() || run.failureReporter().isWithheld(bug)) {
             return test;
@@ -44,7 +44,7 @@ public record FailurePageStates(KernelRun run) {
         Path replayFile = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
         TestResult withHtml =
                 withHtmlReport(test, finding, run.failureReporter().cex(finding, replayFile));
-        return hasBase() ? withFirstDifference(withHtml, finding, table(finding)) : withHtml;
+        return hasBase() ? withFirstDifference(withHtml, finding, cachedTable(finding)) : withHtml;
     }
 
     /**
@@ -67,7 +67,7 @@ public record FailurePageStates(KernelRun run) {
             return explained;
         }
         KernelCex cex = new KernelCex(run.features().release(), run.features().pageSize(), /* replay= */ "", finding);
-        String html = KernelCexPage.ofClaim(cex, run.summary().patch(), table);
+        String html = KernelCexPage.htmlOfBrokenClaim(cex, run.summary().patchTitle(), table);
         return explained.withHtml(() -> html);
     }
 
@@ -97,13 +97,13 @@ public record FailurePageStates(KernelRun run) {
         if (!run.context().html()) {
             return test;
         }
-        StateTable table = table(finding);
-        String patchTitle = run.summary().patch();
+        StateTable table = cachedTable(finding);
+        String patchTitle = run.summary().patchTitle();
         return test.withHtml(() -> KernelCexPage.html(cex, patchTitle, table));
     }
 
     /** Returns the pages after each call of a failure. They are read once, and then cached in the run. */
-    public StateTable table(Finding finding) {
+    public StateTable cachedTable(Finding finding) {
         return run.stateTables()
                 .computeIfAbsent(finding, unused -> rerunAndRead(new Rerun(finding, /* callsBeforeSnapshot= */ 0)));
     }
