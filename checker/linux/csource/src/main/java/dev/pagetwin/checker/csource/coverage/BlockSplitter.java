@@ -67,7 +67,7 @@ final class BlockSplitter {
         if (isHeader || unit.is(Kind.LABEL)) {
             nextGuard = unit.words();
             blockHasEnded = true;
-        } else if (unit.is(Kind.CLOSE, Kind.CONDITIONAL)) { // a closing brace, or #if and its relatives
+        } else if (unit.is(Kind.CLOSE, Kind.CONDITIONAL)) {
             blockHasEnded = true;
         }
         // A preprocessor line between an "if" and its body does not separate the two.

@@ -54,26 +54,26 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
             return;
         }
-        if (addFolioTrigger(op)) {
+        if (op instanceof Swapon) {
+            // No call is needed, since a program's SWAPOFF call switches the device on again itself.
             return;
         }
-        if (addSwapTrigger(op)) {
-            return;
+        boolean provoked = tryProvokeFolioStep(op) || tryProvokeSwapStep(op);
+        if (!provoked) {
+            throw action.impossible(NO_CALL);
         }
-        throw action.impossible(NO_CALL);
     }
 
     /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
-    private boolean addFolioTrigger(Op op) throws Untranslatable {
+    private boolean tryProvokeFolioStep(Op op) throws Untranslatable {
         if (op instanceof Fault step) {
             // A write is used where possible, since a read would map the zero page.
             CallType access = mappings().isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
             script.add(script.callOn(access, step.mm(), step.va(), /* len= */ 1));
         } else if (op instanceof Large.Fault step) {
-            addLargeFault(step.mm(), step.va(), step.order());
+            provokeLargeFault(step.mm(), step.va(), step.order());
         } else if (op instanceof Pmd.Fault step) {
-            // The model's largest order is the order of a PMD.
-            addLargeFault(step.mm(), step.va(), action.before().bounds().order());
+            provokeLargeFault(step.mm(), step.va(), modelPmdOrder());
         } else if (op instanceof Pmd.Split step) {
             // MADV_DONTFORK on one page splits the VMA, which splits the PMD but not the folio. MADV_DOFORK then
             // restores the flag.
@@ -83,10 +83,10 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.add(script.callOn(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
             script.expect(action, StepEffect.Kind.PMD);
         } else if (op instanceof Migrate.Isolate step) {
-            addMigrationOrSplit(firstOf(mappings().rangesMappingFolioOf(step.page())));
+            provokeMigrationOrSplit(firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page())));
         } else if (op instanceof Ksm.Merge step) {
             // Offer both pages to KSM: the page that stays, and the page that is merged into it.
-            script.add(script.callOn(CallType.KSM, firstOf(mappings().rangesMappingFolioOf(step.page()))));
+            script.add(script.callOn(CallType.KSM, firstRangeOrThrow(mappings().rangesMappingFolioOf(step.page()))));
             script.add(script.callOn(CallType.KSM, step.mm(), step.va(), /* len= */ 1));
         } else {
             return false;
@@ -95,33 +95,31 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     }
 
     /** Provokes reclaim, {@code MADV_FREE} or readahead. Returns false for any other step. */
-    private boolean addSwapTrigger(Op op) throws Untranslatable {
+    private boolean tryProvokeSwapStep(Op op) throws Untranslatable {
         if (op instanceof Reclaim.AddToSwap step) {
-            addReclaim(mappings().rangesMappingFolioOf(step.page()));
+            provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
         } else if (op instanceof Reclaim.Isolate step) {
-            addReclaim(mappings().rangesMappingFolioOf(step.page()));
+            provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
         } else if (op instanceof Pageout.Isolate step) {
-            addReclaim(mappings().rangesMappingFolioOf(step.page()));
+            provokeReclaim(mappings().rangesMappingFolioOf(step.page()));
         } else if (op instanceof LazyFree.Discard step) {
-            addReclaim(List.of(new Range(step.mm().index(), step.va().index(), 1)));
+            provokeReclaim(List.of(new Range(step.mm().index(), step.va().index(), /* len= */ 1)));
         } else if (op instanceof Batch.Discard step) {
-            addReclaim(List.of(mappings().rangeOfFolioAt(step.mm(), step.va())));
+            provokeReclaim(List.of(mappings().rangeOfFolioAt(step.mm(), step.va())));
         } else if (op instanceof Batch.Free step) {
             script.add(script.callOn(CallType.FREE, mappings().rangeOfFolioAt(step.mm(), step.va())));
         } else if (op instanceof Readahead step) {
             List<Range> usersOfSlot =
                     mappings().rangesWhere((mm, va) -> mappings().isSwappedTo(step.slot(), mm, va));
-            script.add(script.callOn(CallType.WILLNEED, firstOf(usersOfSlot)));
+            script.add(script.callOn(CallType.WILLNEED, firstRangeOrThrow(usersOfSlot)));
         } else {
-            // Swapon counts as handled, but needs no call. A program's SWAPOFF call switches the device on again
-            // itself.
-            return op instanceof Swapon;
+            return false;
         }
         return true;
     }
 
-    /** Provokes a large fault: enables THP of this order, stores to the whole folio, and disables THP again. */
-    private void addLargeFault(MmId mm, Va va, int order) throws Untranslatable {
+    /** Enables THP of this order, stores to the whole folio, and disables THP again. */
+    private void provokeLargeFault(MmId mm, Va va, int order) throws Untranslatable {
         if (!mappings().isWritable(mm, va)) {
             throw action.impossible("only a write allocates a large folio");
         }
@@ -130,53 +128,71 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         int folioPages = 1 << order;
         Va alignedStart = Va.of(va.index() - va.index() % folioPages);
         // Store data other than zero, since a later split would replace pages of zeros with the zero page.
-        script.add(script.callOn(CallType.STORE, mm, alignedStart, folioPages).with(Arg.DATA, Arg.DATA.max()));
+        int nonZeroByte = Arg.DATA.max();
+        script.add(script.callOn(CallType.STORE, mm, alignedStart, folioPages).with(Arg.DATA, nonZeroByte));
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
         }
-        boolean modelHasContptes = action.before().bounds().cont() > 1;
-        if (modelHasContptes && realOrder >= kernel.contOrder() && action.firstStep() instanceof Large.Fault) {
+        if (modelHasContptes() && realOrder >= kernel.contOrder() && action.firstStep() instanceof Large.Fault) {
             script.expect(action, StepEffect.Kind.CONTPTE);
         }
         // A THP call without an order disables large folios again.
         script.add(script.callByAnyProcess(CallType.THP));
     }
 
-    /** Provokes an action that begins by isolating a folio: a migration, a soft offline, or a split. */
-    private void addMigrationOrSplit(Range folio) throws Untranslatable {
+    /** In the specification, a split begins with the same step as a migration. The later steps tell them apart. */
+    private void provokeMigrationOrSplit(Range folio) throws Untranslatable {
         Split split = action.findStep(Split.class);
         if (split == null) {
-            addMigration(folio);
+            provokeMigration(folio);
         } else if (split.uneven()) {
+            // The executor is the program in the virtual machine that makes the script's calls.
             throw action.impossible("the executor has no non-uniform split");
         } else {
-            // into() is the order of the pieces. Order 0 means small pages on the real kernel too, so it is not scaled.
-            int realOrder = split.into() == 0 ? 0 : script.realOrder(split.into());
+            int orderOfPieces = split.into();
+            // Order 0 means small pages on the real kernel too, so it is not scaled.
+            int realOrder = orderOfPieces == 0 ? 0 : script.realOrder(orderOfPieces);
             script.add(script.callOn(CallType.SPLIT, folio).with(Arg.ORDER, realOrder));
         }
     }
 
-    /** Provokes a migration to NUMA node 1, or a soft offline. Either must move the folio to other page frames. */
-    private void addMigration(Range folio) throws Untranslatable {
-        boolean offline = action.findStep(SoftOffline.class) != null;
-        // The page tables are recorded after each call, so the first call shows the page frames before the move. For a
-        // migration, it also brings the folio to node 0, since an earlier step may have left it on node 1.
-        script.add(script.callOn(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
-        // The second call moves the folio.
-        script.add(script.callOn(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
-                .with(Arg.NODE, 1));
+    /**
+     * Moves a folio to other page frames, by a soft offline or by a migration to NUMA node 1. That takes two calls. The
+     * page tables are recorded after each, so the first call shows the old page frames, and the second the new ones.
+     */
+    private void provokeMigration(Range folio) throws Untranslatable {
+        CallType move;
+        if (action.findStep(SoftOffline.class) != null) {
+            script.add(script.callOn(CallType.INSPECT, folio));
+            move = CallType.SOFT_OFFLINE;
+        } else {
+            // An earlier step may have left the folio on node 1. So bring it to node 0, which is the default.
+            script.add(script.callOn(CallType.MIGRATE, folio));
+            move = CallType.MIGRATE;
+        }
+        // Only MIGRATE uses the node.
+        script.add(script.callOn(move, folio).with(Arg.NODE, 1));
         script.expect(action, StepEffect.Kind.MIGRATED);
         if (action.findStep(Pmd.Split.class) != null) {
             script.caveats.add("pmd.split left to the kernel");
         }
     }
 
+    /** Provokes the reclaim of the folio that these ranges map. */
+    private void provokeReclaim(List<Range> ranges) throws Untranslatable {
+        pageOut(ranges);
+        expectReclaimed(ranges);
+        if (action.isFinished()) {
+            faultInPagesThatModelKeeps();
+        }
+    }
+
     /**
-     * Provokes the reclaim of a folio that these ranges map. Each range gets {@code MADV_PAGEOUT}. That call skips
-     * a folio with several mappings, cannot reach an unmapped folio, and leaves a folio in the swap cache if the I/O is
-     * asynchronous. In these cases the whole cgroup is reclaimed too.
+     * Calls {@code MADV_PAGEOUT} on each range. That call skips a folio with several mappings, cannot reach an unmapped
+     * folio, and leaves a folio in the swap cache if the I/O is asynchronous. In these cases the whole cgroup is
+     * reclaimed too.
      */
-    private void addReclaim(List<Range> ranges) throws Untranslatable {
+    private void pageOut(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {
             script.add(script.callOn(CallType.PAGEOUT, range));
         }
@@ -185,29 +201,47 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (isSharedOrUnmapped || mustLeaveSwapCache) {
             script.reclaimAll();
         }
+    }
+
+    /**
+     * Expects each range to be reclaimed, unless the model's reclaim has finished and left it mapped. A counterexample
+     * may also end in the middle of a reclaim. The real kernel cannot stop there, so it must then reclaim every range.
+     */
+    private void expectReclaimed(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {
             // INSPECT only looks at the range. It is the call after which the page tables are checked.
             script.add(script.callOn(CallType.INSPECT, range));
-            // An action is unfinished if the counterexample ends in the middle of it. The real kernel goes on.
             boolean modelKeepsPages =
                     action.isFinished() && mappings().staysMapped(MmId.of(range.mm()), Va.of(range.va()));
             if (!modelKeepsPages) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
         }
-        if (action.isFinished()) {
-            // The real reclaim may have taken pages that stay mapped in the model, so these pages are faulted in again.
-            for (Range range : mappings().rangesWhere(mappings()::staysMapped)) {
-                script.add(script.callOn(CallType.POPULATE_READ, range));
-            }
+    }
+
+    /** Undoes the real reclaim where it may have taken more pages than the model's. */
+    private void faultInPagesThatModelKeeps() throws Untranslatable {
+        List<Range> stillMappedInModel = mappings().rangesWhere(mappings()::staysMapped);
+        for (Range range : stillMappedInModel) {
+            script.add(script.callOn(CallType.POPULATE_READ, range));
         }
     }
 
-    private Range firstOf(List<Range> ranges) throws Untranslatable {
+    private Range firstRangeOrThrow(List<Range> ranges) throws Untranslatable {
         if (ranges.isEmpty()) {
             throw action.impossible("no process maps the page");
         }
         return ranges.get(0);
+    }
+
+    /** In the model, a PMD maps a folio of the largest order. */
+    private int modelPmdOrder() {
+        return action.before().bounds().order();
+    }
+
+    private boolean modelHasContptes() {
+        int ptesPerBlock = action.before().bounds().cont();
+        return ptesPerBlock > 1;
     }
 
     private ActionMappings mappings() {

@@ -24,8 +24,6 @@ final class BuildFileHunks {
     private static final Pattern OBJECT_OR_DIRECTORY = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
 
     private static final String TAB = " ".repeat(8);
-    /** Stands for the indentation of the keyword "help" outside a help text. No line is indented this far. */
-    private static final int NOT_IN_HELP = Integer.MAX_VALUE;
 
     private final Series.FileChange change;
     private final CompiledCode compiledCode;
@@ -57,11 +55,7 @@ final class BuildFileHunks {
         }
         boolean fileIsDeleted = change.after().isEmpty();
         if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches() && !fileIsDeleted) {
-            // pagetwin does not build these languages, so the whole hunk counts as one line that is not built. A hunk
-            // that only deletes has a single line too, which is why ofDeletion() fits here.
-            ProbedLine notBuilt =
-                    new ProbedLine(Math.max(1, hunk.newStart()), Probe.FILE_NOT_BUILT, /* folded= */ false);
-            return HunkProbes.ofDeletion(change, hunk, notBuilt);
+            return asOneUnbuiltLine(hunk);
         }
         if (!MAKEFILE.matcher(change.path()).matches()) {
             return HunkProbes.withoutCode(change, hunk);
@@ -76,6 +70,14 @@ final class BuildFileHunks {
         return new HunkProbes(change, hunk, probedLines, /* onlyDeletes= */ false);
     }
 
+    /** pagetwin builds neither Rust nor device trees, so a whole hunk of them counts as one line that is not built. */
+    private HunkProbes asOneUnbuiltLine(Series.Hunk hunk) {
+        // A diff gives 0 as the start if the hunk deletes the top of the file.
+        int reportedLine = Math.max(1, hunk.newStart());
+        ProbedLine notBuilt = new ProbedLine(reportedLine, Probe.FILE_NOT_BUILT, /* folded= */ false);
+        return HunkProbes.ofDeletion(change, hunk, notBuilt);
+    }
+
     /**
      * Returns the probe for an added line of a Makefile. If {@code obj-y += a.o} becomes {@code obj-y += a.o b.o}, the
      * probe is the code of {@code b.o}. If none of the line's object files is new, the probe is the code of all of
@@ -84,7 +86,7 @@ final class BuildFileHunks {
      * @param oldWords the words that the hunk deletes
      */
     private Probe probeOfMakefileLine(String line, List<String> oldWords) {
-        String directory = change.path().replaceFirst("[^/]*$", "");
+        String directory = change.path().substring(0, change.path().lastIndexOf('/') + 1);
         List<String> namedObjects = OBJECT_OR_DIRECTORY
                 .matcher(line)
                 .results()
@@ -101,9 +103,10 @@ final class BuildFileHunks {
 
     /** The code behind a name such as {@code rmap.o}, {@code CFLAGS_rmap.o} or {@code damon/}. */
     private Probe probeOfObject(String directory, String name) {
-        // Both rmap.o and CFLAGS_rmap.o become "rmap.", which rmap.c and rmap.S start with.
-        String stem = directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", "");
-        return compiledCode.probeOfFiles(path -> path.startsWith(stem));
+        String withoutFlagsPrefix = name.replaceFirst("^[A-Z_]+_", "");
+        // "rmap.o" becomes "rmap.", so that it matches both rmap.c and rmap.S.
+        String pathPrefix = directory + withoutFlagsPrefix.replaceFirst("o$", "");
+        return compiledCode.probeOfFiles(path -> path.startsWith(pathPrefix));
     }
 
     private boolean changesWords(Series.Hunk hunk) {
@@ -120,24 +123,32 @@ final class BuildFileHunks {
 
     /** The lines of a file, with comments and Kconfig's help texts blanked. */
     private static List<String> withoutCommentsAndHelp(String path, String text) {
-        boolean hasComments = HAS_HASH_COMMENTS.matcher(path).matches();
-        List<String> lines = new ArrayList<>();
-        // The indentation of the keyword "help". Its text is the following lines that are indented further.
-        int helpIndent = NOT_IN_HELP;
-        for (String line : text.replace("\t", TAB).split("\n", -1)) {
-            int indent = line.length() - line.stripLeading().length();
-            boolean continuesHelp = line.isBlank() || indent > helpIndent;
-            if (!continuesHelp) {
-                boolean startsHelp = path.contains("Kconfig") && line.strip().equals("help");
-                helpIndent = startsHelp ? indent : NOT_IN_HELP;
-            }
-            // This blanks the keyword as well as its text.
-            if (indent >= helpIndent) {
-                lines.add("");
-            } else {
-                lines.add(hasComments ? line.replaceFirst("(^|\\s)#.*", "") : line);
-            }
+        List<String> lines = List.of(text.replace("\t", TAB).split("\n", -1));
+        if (path.contains("Kconfig")) {
+            lines = withoutHelp(lines);
+        }
+        if (HAS_HASH_COMMENTS.matcher(path).matches()) {
+            lines = lines.stream()
+                    .map(line -> line.replaceFirst("(^|\\s)#.*", ""))
+                    .toList();
         }
         return lines;
+    }
+
+    /** Blanks each keyword "help" and its text, which is the following lines that are indented further. */
+    private static List<String> withoutHelp(List<String> lines) {
+        List<String> result = new ArrayList<>();
+        boolean inHelp = false;
+        int keywordIndent = 0;
+        for (String line : lines) {
+            int indent = line.length() - line.stripLeading().length();
+            boolean continuesHelp = inHelp && (line.isBlank() || indent > keywordIndent);
+            if (!continuesHelp) {
+                inHelp = line.strip().equals("help");
+                keywordIndent = indent;
+            }
+            result.add(inHelp ? "" : line);
+        }
+        return result;
     }
 }

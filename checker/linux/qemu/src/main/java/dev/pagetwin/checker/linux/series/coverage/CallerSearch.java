@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * Searches for a way in which the guest, the virtual machine of the tests, can run some kernel code. {@link
  * Reachability} makes a new instance for each search.
  *
- * <p>The search goes from the code to its callers, then to their callers, and so on. It switches between two means:
+ * <p>The search goes from the code to its callers, then to their callers, and so on. It finds callers in two places:
  *
  * <ul>
  *   <li>Direct calls are read from the binary.
@@ -32,8 +32,9 @@ import java.util.function.Predicate;
  * source, the table {@code bar_ops} names {@code bar}, and {@code baz()} names {@code bar_ops}. So the search goes on
  * with the callers of {@code baz()} in the binary.
  *
- * <p>The {@code can...} methods return true as soon as they find a way to the code, and also when in doubt. Otherwise
- * they note the dead end, from which {@link #reasonFromDeadEnds} makes the reason for the report.
+ * <p>The search ends with true as soon as it finds a way to the code, and also when in doubt. As it goes, it notes the
+ * functions and interfaces at which it could not go on. If it ends with false, {@link #reasonFromDeadEnds} names them
+ * for the report.
  */
 final class CallerSearch {
     /** A name that occurs in this many files is assumed to be in use, without further search. */
@@ -46,7 +47,16 @@ final class CallerSearch {
         /** The uses do not lead to a way in, or the search has followed them before. */
         DEAD_END,
         /** The source shows no use. A macro may still build the name with {@code ##}. */
-        NOT_FOUND
+        NOT_FOUND;
+
+        boolean isReachable() {
+            return this == REACHABLE;
+        }
+
+        /** For a name that may well have a use which the source does not show, so that finding none proves nothing. */
+        boolean isReachableOrNotFound() {
+            return this != DEAD_END;
+        }
     }
 
     private final PatchedTree tree;
@@ -58,8 +68,8 @@ final class CallerSearch {
     /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
 
-    /** Tells whether the test run sets a sysfs file, a sysctl, a kernel parameter or the like. */
-    private final Predicate<KnobDeclaration> isUsedByRun;
+    /** Tells whether the tests use a knob: a sysfs file, a sysctl, a kernel parameter or the like. */
+    private final Predicate<KnobDeclaration> isKnobUsed;
 
     /** The functions of the binary that the search has visited. */
     private final Set<KernelCallGraph.Node> seenFunctions = new HashSet<>();
@@ -67,20 +77,23 @@ final class CallerSearch {
     private final Set<String> seenNames = new HashSet<>();
     /** The dead ends at functions that nothing refers to. */
     private final List<String> uncalledFunctions = new ArrayList<>();
-    /** The system calls and the files (in sysfs or the like) that the search has met. If it fails, all are unused. */
-    private final List<String> unusedInterfaces = new ArrayList<>();
+    /**
+     * The system calls and the files (in sysfs or the like) that lead to the code. The search ends at the first that
+     * the guest uses. So after a search without success, this lists only unused ones.
+     */
+    private final List<String> interfacesMet = new ArrayList<>();
 
     CallerSearch(
             PatchedTree tree,
             LineTable table,
             CompiledCode compiledCode,
             BitSet executed,
-            Predicate<KnobDeclaration> isUsedByRun) {
+            Predicate<KnobDeclaration> isKnobUsed) {
         this.tree = tree;
         this.table = table;
         this.compiledCode = compiledCode;
         this.executed = executed;
-        this.isUsedByRun = isUsedByRun;
+        this.isKnobUsed = isKnobUsed;
     }
 
     /**
@@ -93,7 +106,8 @@ final class CallerSearch {
             return canRunInstructions(code);
         }
         SourceFile definingFile = tree.patchedFile(function.path());
-        return followName(function.name(), definingFile, /* isStatic= */ function.local()) == Verdict.REACHABLE;
+        Verdict verdict = followName(function.name(), definingFile, /* isStatic= */ function.local());
+        return verdict.isReachable();
     }
 
     /**
@@ -116,13 +130,17 @@ final class CallerSearch {
         // The queue grows in this loop, until it has all callers.
         for (int i = 0; i < queue.size(); i++) {
             KernelCallGraph.Node function = queue.get(i);
-            boolean hasRun = !executed.get(function.first, function.end).isEmpty();
-            if (hasRun) {
+            if (hasRun(function)) {
                 return true;
             }
             function.callers.forEach(caller -> enqueue(caller, queue));
         }
         return queue.stream().anyMatch(this::isUsableEntryPoint);
+    }
+
+    private boolean hasRun(KernelCallGraph.Node function) {
+        BitSet executedInFunction = executed.get(function.first, function.end);
+        return !executedInFunction.isEmpty();
     }
 
     private void enqueue(KernelCallGraph.Node function, List<KernelCallGraph.Node> queue) {
@@ -137,7 +155,7 @@ final class CallerSearch {
     private boolean isUsableEntryPoint(KernelCallGraph.Node node) {
         if (!node.systemCalls.isEmpty()) {
             // The function of a system call has a name such as __arm64_sys_madvise.
-            unusedInterfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
+            interfacesMet.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
             // The executor is the program in the guest that makes the system calls of the tests.
             return node.systemCalls.stream().anyMatch(ExecutorSource::makesSystemCall);
         }
@@ -172,9 +190,10 @@ final class CallerSearch {
         if (definition == null) {
             return true;
         }
-        // The address is taken somewhere. If the source does not show where, the function counts as reachable.
         SourceFile definingFile = tree.patchedFile(definition.path());
-        return followName(node.name, definingFile, /* isStatic= */ definition.local()) != Verdict.DEAD_END;
+        Verdict verdict = followName(node.name, definingFile, /* isStatic= */ definition.local());
+        // The binary shows that the address is taken, so there is a use even if the source shows none.
+        return verdict.isReachableOrNotFound();
     }
 
     /**
@@ -207,36 +226,40 @@ final class CallerSearch {
     }
 
     private boolean canReachAnyOf(NameUses uses, SourceFile file) {
-        for (KnobDeclaration declaration : uses.virtualFiles()) {
-            unusedInterfaces.add(declaration.kind().text() + " " + declaration.name());
+        // If the name is the handler of a file in sysfs or the like, it runs when the guest uses that file.
+        List<KnobDeclaration> handledFiles = uses.handledFiles();
+        for (KnobDeclaration declaration : handledFiles) {
+            interfacesMet.add(declaration.kind().text() + " " + declaration.name());
         }
-        // A handler of a file in sysfs or the like can run only if the guest opens that file.
-        return uses.virtualFiles().stream().anyMatch(this::isOpenedByGuest)
+        return handledFiles.stream().anyMatch(this::isOpenedByGuest)
                 || uses.otherUses().stream().anyMatch(unit -> canRunUnit(file, unit));
     }
 
     private boolean isOpenedByGuest(KnobDeclaration file) {
-        return isUsedByRun.test(file) || ExecutorSource.mayOpenFile(file.name());
+        return isKnobUsed.test(file) || ExecutorSource.mayOpenFile(file.name());
     }
 
     /**
      * Whether the guest may reach a unit of the source: a statement, a declaration or a definition. A unit in a
      * function is reachable if the function is. For any other unit, such as a table, the search follows its name.
      */
-    private boolean canRunUnit(SourceFile file, Unit user) {
-        Optional<SourceFunction> function = file.functionAt(user.first());
+    private boolean canRunUnit(SourceFile file, Unit unit) {
+        Optional<SourceFunction> function = file.functionAt(unit.first());
         if (function.isPresent()) {
             return canRunFunction(function.get());
         }
-        boolean isStatic = file.path().endsWith(".c") && user.words().contains("static");
-        // A unit counts as reachable if it defines no name, as with an initcall, or if no use of its name is found.
-        return user.name().isEmpty() || followName(user.name(), file, isStatic) != Verdict.DEAD_END;
+        if (unit.name().isEmpty()) {
+            // A unit such as an initcall has no name to follow, so it counts as reachable.
+            return true;
+        }
+        boolean isStatic = file.path().endsWith(".c") && unit.words().contains("static");
+        return followName(unit.name(), file, isStatic).isReachableOrNotFound();
     }
 
     /** Returns the reason to report after a search that found no way to the code. Empty if it noted no dead end. */
     Optional<Reason> reasonFromDeadEnds() {
-        if (!unusedInterfaces.isEmpty()) {
-            return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, unusedInterfaces));
+        if (!interfacesMet.isEmpty()) {
+            return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, interfacesMet));
         }
         return uncalledFunctions.isEmpty()
                 ? Optional.empty()

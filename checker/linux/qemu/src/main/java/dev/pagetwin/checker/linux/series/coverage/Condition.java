@@ -46,7 +46,7 @@ public record Condition(String path, int line, String text, Set<String> names) {
     }
 
     boolean tests(Knob knob) {
-        return !Collections.disjoint(knob.stateNames(), names);
+        return !Collections.disjoint(knob.namesOfValue(), names);
     }
 
     @Override

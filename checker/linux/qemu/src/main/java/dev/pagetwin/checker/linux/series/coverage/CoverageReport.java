@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  * Tells which changed lines of a patch series ran in the tests, hunk by hunk. It also formats that result as text, lcov
  * and JSON. {@link PatchCoverage} makes the report, and {@link CoverageGate} decides whether it is enough for a pass.
  *
- * @param gaps the lines that never ran, in groups with the same cause. The gaps that depend on an unset knob come
- *     first, and then the gaps that are whole functions.
+ * @param gaps the lines that never ran, in groups with the same cause. The most useful come first; see {@link
+ *     GapFinder}.
  * @param knobs the run-time settings that the series adds, such as sysctls
  */
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
@@ -41,7 +41,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
             List<ChangedLine> lines =
                     gap.lines().stream().filter(keptLines::contains).toList();
             if (!lines.isEmpty()) {
-                keptGaps.add(new Gap(lines, gap.wholeFunction(), gap.condition(), gap.knobs()));
+                keptGaps.add(gap.withLines(lines));
             }
         }
         return new CoverageReport(newHunks, keptGaps, knobs);
@@ -73,7 +73,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
     }
 
-    /** Returns the lines that never ran because the run did not set a new knob. */
+    /** Returns the lines that never ran because the run did not set one of the {@link #knobs}. */
     List<ChangedLine> linesBehindKnobs() {
         return gaps.stream()
                 .filter(Gap::isBehindKnob)
@@ -157,15 +157,17 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      * functions. Empty if none ran.
      */
     public String whereChangedCodeRan() {
-        Collection<List<ChangedLine>> linesByFunctionOrFile =
-                group(ChangedLine::ran, line -> line.fileLabel() + ":" + line.function());
         Collection<List<ChangedLine>> functions = linesByFunction(ChangedLine::ran);
-        if (linesByFunctionOrFile.size() <= MAX_FUNCTIONS_WITH_LINES || functions.isEmpty()) {
-            return linesByFunctionOrFile.stream()
-                    .map(CoverageReport::locationInFunction)
+        // Unlike the functions, the places also have a group for each file's lines outside functions.
+        Collection<List<ChangedLine>> places =
+                group(ChangedLine::ran, line -> line.fileLabel() + ":" + line.function());
+        boolean showsOnlyNames = places.size() > MAX_FUNCTIONS_WITH_LINES && !functions.isEmpty();
+        if (showsOnlyNames) {
+            return functions.stream()
+                    .map(lines -> lines.get(0).function() + "()")
                     .collect(Collectors.joining(", "));
         }
-        return functions.stream().map(lines -> lines.get(0).function() + "()").collect(Collectors.joining(", "));
+        return places.stream().map(CoverageReport::locationInFunction).collect(Collectors.joining(", "));
     }
 
     private static String locationInFunction(List<ChangedLine> lines) {
@@ -200,7 +202,9 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return text.toString();
     }
 
-    /** The report for {@code --json}. */
+    /**
+     * The report for {@code --json}. The result is a {@code CoverageJson}, a record that is private to this package.
+     */
     public Record json() {
         return CoverageJson.of(this);
     }

@@ -23,8 +23,8 @@ import java.util.Set;
  * puts the result into the report of the patched kernel.
  */
 public final class DeletedLines {
-    /** The coverage of the reversed series, on the base. */
-    private final PatchCoverage reversedSeries;
+    /** The coverage of the reversed series. Its added lines are the deleted lines of the real series. */
+    private final PatchCoverage baseCoverage;
 
     /** The deleted lines that have to run, numbered as in the base. */
     private final Set<SourceLine> requiredLines = new HashSet<>();
@@ -36,13 +36,13 @@ public final class DeletedLines {
      * Chooses the deleted lines that count.
      *
      * @param patched the coverage of the series, on the patched kernel
-     * @param reversedSeries the coverage of the reversed series, on the base
+     * @param baseCoverage the coverage of the reversed series, on the base
      */
-    public DeletedLines(PatchCoverage patched, PatchCoverage reversedSeries) {
-        this.reversedSeries = reversedSeries;
+    public DeletedLines(PatchCoverage patched, PatchCoverage baseCoverage) {
+        this.baseCoverage = baseCoverage;
         // Both lists have the same hunks in the same order.
         List<HunkCoverage> patchedHunks = patched.hunksBeforeTests();
-        List<HunkCoverage> baseHunks = reversedSeries.hunksBeforeTests();
+        List<HunkCoverage> baseHunks = baseCoverage.hunksBeforeTests();
         for (int i = 0; i < patchedHunks.size(); i++) {
             // If a hunk only rewrites lines, it is enough to measure the new lines in the patched kernel.
             if (!losesCode(baseHunks.get(i), patchedHunks.get(i))) {
@@ -57,16 +57,18 @@ public final class DeletedLines {
         }
     }
 
-    /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
+    /** Whether a hunk has code in the base, and less or none in the patched kernel. */
     private static boolean losesCode(HunkCoverage inBase, HunkCoverage inPatched) {
-        boolean hasLessCodeAfterwards = inPatched.onlyDeletes()
+        if (seriesOnlyAdds(inBase)) {
+            return false;
+        }
+        return inPatched.onlyDeletes()
                 || inBase.lines().size() > inPatched.lines().size();
-        return hasCodeInBase(inBase) && hasLessCodeAfterwards;
     }
 
-    /** False if the series only adds code in this hunk, so that the reversed hunk only deletes. */
-    private static boolean hasCodeInBase(HunkCoverage inBase) {
-        return !inBase.onlyDeletes();
+    /** Whether the real hunk only adds code, which is so if the reversed hunk only deletes. */
+    private static boolean seriesOnlyAdds(HunkCoverage reversedHunk) {
+        return reversedHunk.onlyDeletes();
     }
 
     /** Whether no deleted line counts towards the coverage. */
@@ -91,9 +93,9 @@ public final class DeletedLines {
             return;
         }
         base.boot(executed);
-        // The quick measurement also asks for lines that no test can reach. The full one takes longer than the first
-        // few programs, and those usually run all the lines anyway.
-        CoverageReport quickReport = reversedSeries.measureLinesOnly(executed);
+        // Start with the quick measurement, since the full one takes longer than the first few programs. The quick one
+        // does not exempt unreachable lines, so "missed" may be too large at first. The loop corrects that.
+        CoverageReport quickReport = baseCoverage.measureLinesOnly(executed);
         BitSet missed = instructionsNotRunIn(quickReport);
         for (int i = 0; i < programs.size(); i++) {
             if (missed.isEmpty() || context.stop().shouldStop()) {
@@ -111,20 +113,22 @@ public final class DeletedLines {
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
     public BitSet instructionsNotRun(BitSet executed) {
-        return requiredLines.isEmpty() ? new BitSet() : instructionsNotRunIn(reversedSeries.measure(executed));
+        return requiredLines.isEmpty() ? new BitSet() : instructionsNotRunIn(baseCoverage.measure(executed));
     }
 
     /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
     private BitSet instructionsNotRunIn(CoverageReport ofBase) {
-        return reversedSeries.instructionsOf(ofBase.lines().stream()
+        return baseCoverage.instructionsOf(ofBase.lines().stream()
                 .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.sourceLine()))
                 .toList());
     }
 
     /**
-     * Returns the patched kernel's report, with the deleted lines added. So far, that report has one line for a hunk
-     * that only deletes, which stands for the code around the deletion. The deleted lines replace that line. If the
-     * user has interrupted {@link #runOnBase}, the report is unchanged.
+     * Returns the patched kernel's report, with the deleted lines added. If the user has interrupted {@link
+     * #runOnBase}, the report is unchanged.
+     *
+     * <p>For example, a hunk deletes three lines and adds none. In {@code report} it has one stand-in line, for the
+     * code around the deletion. In the result it has the three deleted lines instead.
      *
      * @param executed the instructions that the base has run
      */
@@ -132,42 +136,51 @@ public final class DeletedLines {
         if (requiredLines.isEmpty() || interrupted) {
             return report;
         }
-        CoverageReport ofBase = reversedSeries.measure(executed);
+        CoverageReport ofBase = baseCoverage.measure(executed);
         List<HunkCoverage> hunks = new ArrayList<>();
         for (int i = 0; i < report.hunks().size(); i++) {
             HunkCoverage inPatched = report.hunks().get(i);
             HunkCoverage inBase = ofBase.hunks().get(i);
-            hunks.add(hasCodeInBase(inBase) ? inPatched.withDeleted(requiredAsDeleted(inBase.lines())) : inPatched);
+            if (seriesOnlyAdds(inBase)) {
+                hunks.add(inPatched);
+            } else {
+                hunks.add(inPatched.withDeleted(markDeleted(onlyRequired(inBase.lines()))));
+            }
         }
         // A gap is a group of lines that never ran for the same cause.
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {
-            gaps.add(new Gap(
-                    requiredAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
+            List<ChangedLine> lines = markDeleted(onlyRequired(gap.lines()));
+            gaps.add(new Gap(lines, gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
         }
         return report.withHunks(hunks, gaps);
     }
 
-    /** Filters lines of the base down to the {@link #requiredLines}, and marks them as deleted. */
-    private List<ChangedLine> requiredAsDeleted(List<ChangedLine> lines) {
-        return lines.stream()
+    private List<ChangedLine> onlyRequired(List<ChangedLine> linesOfBase) {
+        return linesOfBase.stream()
                 .filter(line -> requiredLines.contains(line.sourceLine()))
-                .map(ChangedLine::asDeleted)
                 .toList();
     }
 
-    /** Adjusts a report for the case that there is no working base: each deletion of statements counts as untested. */
+    private static List<ChangedLine> markDeleted(List<ChangedLine> lines) {
+        return lines.stream().map(ChangedLine::asDeleted).toList();
+    }
+
+    /**
+     * Takes the place of {@link #mergeInto} if there is no working base. Deleted statements then cannot run anywhere.
+     * So a hunk that only deletes statements counts as untested, even if the code around it ran.
+     */
     public static CoverageReport withoutBase(CoverageReport report) {
         List<HunkCoverage> hunks = new ArrayList<>();
         for (HunkCoverage hunk : report.hunks()) {
-            hunks.add(hunk.onlyDeletes() ? hunk.mapLines(DeletedLines::markUntestedWithoutBase) : hunk);
+            hunks.add(hunk.onlyDeletes() ? hunk.mapLines(DeletedLines::untestedIfInFunction) : hunk);
         }
         return report.withHunks(hunks, /* moreGaps= */ List.of());
     }
 
-    /** Marks the line next to a deletion as not run, if it ran and is in a function. */
-    private static ChangedLine markUntestedWithoutBase(ChangedLine line) {
-        boolean ranInFunction = line.ran() && !line.function().isEmpty();
-        return ranInFunction ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
+    /** A deletion outside functions, such as that of a macro, keeps its status. So does one that has not run anyway. */
+    private static ChangedLine untestedIfInFunction(ChangedLine standIn) {
+        boolean ranInFunction = standIn.ran() && !standIn.function().isEmpty();
+        return ranInFunction ? standIn.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : standIn;
     }
 }

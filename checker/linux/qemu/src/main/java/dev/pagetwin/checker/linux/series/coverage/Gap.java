@@ -35,6 +35,10 @@ public record Gap(
         return place() + (condition == null ? "" : "; the last condition that ran is " + condition);
     }
 
+    Gap withLines(List<ChangedLine> newLines) {
+        return new Gap(newLines, wholeFunction, condition, knobs);
+    }
+
     boolean isBehindKnob() {
         return !knobs.isEmpty();
     }

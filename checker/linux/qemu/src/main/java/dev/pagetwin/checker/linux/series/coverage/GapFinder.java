@@ -51,8 +51,7 @@ final class GapFinder {
     GapFinder(PatchedTree tree, LineTable table, BitSet executed, List<Knob> unsetKnobs) {
         this.tree = tree;
         this.table = table;
-        ExecutedSource executedSource = new ExecutedSource(table, executed);
-        this.executedSource = executedSource;
+        this.executedSource = new ExecutedSource(table, executed);
         this.conditions = new LastConditions(tree, executedSource);
         this.unsetKnobs = unsetKnobs;
     }
@@ -117,13 +116,16 @@ final class GapFinder {
     private List<Knob> guardingKnobs(ChangedLine line, @Nullable Condition lastCondition) {
         List<Knob> guards = new ArrayList<>();
         for (Knob knob : unsetKnobs) {
-            boolean inHandler =
-                    knob.path().equals(line.path()) && knob.writeHandlers().contains(line.function());
-            if (lastCondition == null ? inHandler : lastCondition.tests(knob)) {
+            boolean guardsLine = lastCondition != null ? lastCondition.tests(knob) : isInWriteHandler(line, knob);
+            if (guardsLine) {
                 guards.add(knob);
             }
         }
         return guards;
+    }
+
+    private static boolean isInWriteHandler(ChangedLine line, Knob knob) {
+        return knob.path().equals(line.path()) && knob.writeHandlers().contains(line.function());
     }
 
     /** Returns the last condition that ran on the way to a line, or null if none is found. */
@@ -141,7 +143,7 @@ final class GapFinder {
      */
     private Optional<Condition> shortCircuitByKnob(ChangedLine line) {
         Set<String> knobVariables = new HashSet<>();
-        unsetKnobs.forEach(knob -> knobVariables.addAll(knob.stateNames()));
+        unsetKnobs.forEach(knob -> knobVariables.addAll(knob.namesOfValue()));
         if (knobVariables.isEmpty()) {
             return Optional.empty();
         }

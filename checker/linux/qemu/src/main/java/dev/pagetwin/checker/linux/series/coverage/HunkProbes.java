@@ -16,7 +16,11 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lin
      * @param folded whether the compiler made no instruction for the line. The probe is then nearby code, such as the
      *     line's condition, and shows only that the line may have run.
      */
-    record ProbedLine(int line, Probe probe, boolean folded) {}
+    record ProbedLine(int line, Probe probe, boolean folded) {
+        ProbedLine reportedAt(int otherLine) {
+            return new ProbedLine(otherLine, probe, folded);
+        }
+    }
 
     static HunkProbes withoutCode(Series.FileChange file, Series.Hunk hunk) {
         return new HunkProbes(file, hunk, List.of(), /* onlyDeletes= */ false);

@@ -8,25 +8,25 @@ import java.util.List;
 /**
  * The places in one kernel source file that use the name of a function, a table or a macro.
  *
- * @param virtualFiles the files of sysfs, procfs and the like that the source file declares with this name as a handler
+ * @param handledFiles the files of sysfs, procfs and the like that the source file declares with this name as a handler
  * @param otherUses the other statements, declarations and definitions that use the name, except those that an {@code
  *     #if} leaves out
  */
-record NameUses(List<KnobDeclaration> virtualFiles, List<Unit> otherUses) {
+record NameUses(List<KnobDeclaration> handledFiles, List<Unit> otherUses) {
     static NameUses find(String name, SourceFile file, CompiledCode compiledCode) {
-        List<KnobDeclaration> virtualFiles = KnobDeclaration.findAllIn(file).stream()
+        List<KnobDeclaration> handledFiles = KnobDeclaration.findAllIn(file).stream()
                 .filter(declaration -> declaration.isNamedFile() && declaration.hasHandler(name))
                 .toList();
         List<Unit> otherUses = file.units().stream()
                 .filter(unit -> Reachability.usesName(unit, name))
                 .filter(unit -> !compiledCode.isLeftOut(file, unit.first()))
-                .filter(unit -> !overlapsAny(unit, virtualFiles))
+                .filter(unit -> !overlapsAny(unit, handledFiles))
                 .toList();
-        return new NameUses(virtualFiles, otherUses);
+        return new NameUses(handledFiles, otherUses);
     }
 
     boolean isEmpty() {
-        return virtualFiles.isEmpty() && otherUses.isEmpty();
+        return handledFiles.isEmpty() && otherUses.isEmpty();
     }
 
     private static boolean overlapsAny(Unit unit, List<KnobDeclaration> declarations) {

@@ -52,25 +52,26 @@ public final class PatchCoverage {
     /** See {@link #changesCode()}. */
     private boolean changesCode;
 
-    private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> settings) {
+    private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> setByRun) {
         CompiledCode compiledCode = new CompiledCode(table, tree);
         this.tree = tree;
         this.table = table;
         this.compiledCode = compiledCode;
         this.probes = new Probes(compiledCode, tree);
-        this.knobUse = new KnobUse(Knobs.addedBy(series, tree, compiledCode::isCompiled), List.copyOf(settings));
+        this.knobUse = new KnobUse(Knobs.addedBy(series, tree, compiledCode::isCompiled), List.copyOf(setByRun));
     }
 
     /**
      * Finds the instructions of each changed line.
      *
-     * @param tree the user's tree, in which the uses of changed macros and variables are looked up
-     * @param settings the files that the run writes, and its kernel parameters
+     * @param sourceRoot the user's kernel tree, in which the uses of changed macros and variables are looked up
+     * @param setByRun the settings that the test run makes: files in sysfs and the like, and kernel parameters
      * @throws SetupException if the kernel's line table cannot be read
      */
-    public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools, List<String> settings) {
-        PatchedTree sources = new PatchedTree(tree, series, patched, tools);
-        PatchCoverage coverage = new PatchCoverage(sources, LineTable.of(patched, tools), series, settings);
+    public static PatchCoverage of(
+            Path sourceRoot, Series series, Build patched, Toolchain tools, List<String> setByRun) {
+        PatchedTree tree = new PatchedTree(sourceRoot, series, patched, tools);
+        PatchCoverage coverage = new PatchCoverage(tree, LineTable.of(patched, tools), series, setByRun);
         series.changes().forEach(coverage::addHunks);
         return coverage;
     }
@@ -86,9 +87,9 @@ public final class PatchCoverage {
             changesCode |= source.changesCode();
             hunks.addAll(source.hunks());
         } else {
-            BuildFileHunks buildFile = new BuildFileHunks(change, compiledCode);
-            changesCode |= buildFile.changesCode();
-            hunks.addAll(buildFile.hunks());
+            BuildFileHunks otherFile = new BuildFileHunks(change, compiledCode);
+            changesCode |= otherFile.changesCode();
+            hunks.addAll(otherFile.hunks());
         }
     }
 
@@ -221,8 +222,9 @@ public final class PatchCoverage {
                 tree.functionAt(path, probed.line()).map(SourceFunction::name).orElse("");
         // A line is folded if the compiler has merged it into nearby code. Its probe is then that code, which shows
         // only that the line may have run.
-        Status ifReached = probed.folded() ? Status.FOLDED : Status.RAN;
-        ChangedLine line = new ChangedLine(path, probed.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
+        Status statusIfProbeRan = probed.folded() ? Status.FOLDED : Status.RAN;
+        ChangedLine line =
+                new ChangedLine(path, probed.line(), function, statusIfProbeRan, Reason.NONE, /* deleted= */ false);
         if (!probed.probe().hasInstructions()) {
             return line.notRun(whyNotInKernel(path, probed));
         }
@@ -237,12 +239,11 @@ public final class PatchCoverage {
         return probed.probe().whyNoInstructions();
     }
 
-    /**
-     * Given a line of the unpatched source, tells whether its function still exists in the patched source. For a line
-     * outside any function, the result is true in an assembly file and false elsewhere.
-     */
+    /** Given a line of the unpatched source, tells whether its function still exists in the patched source. */
     boolean keepsFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {
+            // Assembly has code outside any C function, and that code counts as kept. In C, such a line is no
+            // statement.
             return line.path().endsWith(".S");
         }
         return tree.patchedFile(line.path()).functions().stream()

@@ -39,13 +39,12 @@ final class Probes {
      * statements such as {@code (void)0;} do not count.
      */
     Probe probeOfLine(SourceFile file, int line) {
-        List<Integer> indexes = new ArrayList<>();
+        List<Integer> countedUnitIndexes = new ArrayList<>();
         boolean hasExecutableUnit = false;
-        int[] indexesOnLine = file.unitIndexesOnLines(line, line).toArray();
-        for (int index : indexesOnLine) {
+        for (int index : file.unitIndexesOnLines(line, line).toArray()) {
             Unit unit = file.units().get(index);
             if (!unit.is(Kind.OPEN, Kind.CLOSE) && !unit.doesNothing()) {
-                indexes.add(index);
+                countedUnitIndexes.add(index);
                 hasExecutableUnit |= unit.is(Kind.STATEMENT, Kind.CONTROL, Kind.DEFINITION);
             }
         }
@@ -53,7 +52,7 @@ final class Probes {
         if (code.isLeftOut(file, line) && hasExecutableUnit) {
             return code.whyLeftOut(file, line);
         }
-        return Probe.union(indexes.stream().map(index -> probeOfUnit(file, index)));
+        return Probe.union(countedUnitIndexes.stream().map(index -> probeOfUnit(file, index)));
     }
 
     /**
@@ -62,28 +61,37 @@ final class Probes {
      */
     Probe probeOfUnit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
-        List<Unit> enclosingFunction = file.functionAroundUnit(index);
         if (unit.is(Kind.CONDITIONAL)) {
             return probeOfDirective(file, unit);
         }
         Probe ownInstructions = code.probeOfLines(file.path(), unit.first(), unit.last());
-        // A declaration, such as a prototype or an #include, has nothing to run and needs no stand-in.
-        if (ownInstructions.hasInstructions() || unit.is(Kind.DECLARATION)) {
+        if (ownInstructions.hasInstructions()) {
             return ownInstructions;
         }
-        boolean inEmptyFunction = !enclosingFunction.isEmpty()
-                && enclosingFunction.stream().allMatch(part -> part.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
-        if (inEmptyFunction) {
+        // The unit has no instructions. It needs a stand-in only if it does something, and the compiler has seen it.
+        if (unit.is(Kind.DECLARATION) || isInEmptyFunction(file, index)) {
             return Probe.NOTHING_TO_RUN;
         }
         if (code.isLeftOut(file, unit.first())) {
             return code.whyLeftOut(file, unit.first());
         }
+        return standInFor(file, index);
+    }
+
+    private static boolean isInEmptyFunction(SourceFile file, int index) {
+        List<Unit> function = file.functionAroundUnit(index);
+        return !function.isEmpty()
+                && function.stream().allMatch(unit -> unit.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
+    }
+
+    /** Returns the code that stands in for a unit that was compiled, but has no instructions. */
+    private Probe standInFor(SourceFile file, int index) {
+        Unit unit = file.units().get(index);
         if (unit.is(Kind.DEFINITION)) {
             return code.isAmbiguousDefinition(file, unit) ? Probe.AMBIGUOUS_DEFINITION : probeOfUses(file, unit);
         }
         if (unit.is(Kind.SIGNATURE)) {
-            return probeOfFunction(file, enclosingFunction);
+            return probeOfFunction(file, file.functionAroundUnit(index));
         }
         // For any other unit, a neighbouring statement stands in. A label or a bare "else" runs when the unit after it
         // does, so the search starts at that unit.
@@ -94,19 +102,27 @@ final class Probes {
 
     /**
      * Returns the probe for a directive such as {@code #if} or {@code #else}: the code of the arms that it opens or
-     * closes. An arm is the text between two such directives.
+     * closes. An arm reaches from the line of one such directive to the line of the next.
      */
-    private Probe probeOfDirective(SourceFile file, Unit unit) {
-        return Probe.union(code.conditionals(file).arms().stream()
-                .filter(arm -> arm.first() == unit.first() || arm.last() == unit.first())
-                .map(arm -> code.probeOfLines(file.path(), arm.first(), arm.last())));
+    private Probe probeOfDirective(SourceFile file, Unit directive) {
+        List<Probe> probesOfArms = new ArrayList<>();
+        for (Conditionals.Arm arm : code.conditionals(file).arms()) {
+            boolean opensArm = directive.first() == arm.first();
+            boolean closesArm = directive.first() == arm.last();
+            if (opensArm || closesArm) {
+                probesOfArms.add(code.probeOfLines(file.path(), arm.first(), arm.last()));
+            }
+        }
+        return Probe.union(probesOfArms.stream());
     }
 
     /** Returns the probe for the whole function that contains a line. */
     Probe probeOfFunctionAt(SourceFile file, int line) {
-        OptionalInt index = file.unitIndexesOnLines(line, Integer.MAX_VALUE).findFirst();
-        return index.isPresent()
-                ? probeOfFunction(file, file.functionAroundUnit(index.getAsInt()))
+        // The line may have no unit, for example if it is blank. The next unit in the file is then used.
+        OptionalInt nextUnitIndex =
+                file.unitIndexesOnLines(line, /* last= */ Integer.MAX_VALUE).findFirst();
+        return nextUnitIndex.isPresent()
+                ? probeOfFunction(file, file.functionAroundUnit(nextUnitIndex.getAsInt()))
                 : Probe.NOTHING_TO_RUN;
     }
 

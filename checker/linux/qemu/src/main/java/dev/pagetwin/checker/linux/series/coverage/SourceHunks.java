@@ -80,9 +80,8 @@ final class SourceHunks {
         DeletionProbes deletions = new DeletionProbes(before, after, probes);
         Probe probe = fileIsBuilt ? deletions.probeOf(hunk) : Probe.FILE_NOT_BUILT;
         // The probe is chosen for the line after the deletion, but the report may name the line before it.
-        ProbedLine standIn = probedLine(hunk.newFirst(), probe);
-        return HunkProbes.ofDeletion(
-                change, hunk, new ProbedLine(deletions.reportedLine(hunk), standIn.probe(), standIn.folded()));
+        ProbedLine standIn = probedLine(hunk.newFirst(), probe).reportedAt(deletions.reportedLine(hunk));
+        return HunkProbes.ofDeletion(change, hunk, standIn);
     }
 
     /** Whether an added line has the same tokens as a line that the hunk deletes. */
@@ -99,22 +98,14 @@ final class SourceHunks {
     private List<ProbedLine> addedLines(Series.Hunk hunk) {
         List<ProbedLine> codeLines = new ArrayList<>();
         List<ProbedLine> structuralLines = new ArrayList<>();
-        Set<DefinitionPart> countedParts = new HashSet<>();
+        CountedDefinitions definitions = new CountedDefinitions();
         for (int line : linesWithTokens(hunk)) {
             List<Unit> units = after.unitIndexesOnLines(line, line)
                     .mapToObj(after.units()::get)
                     .toList();
             Probe probe = fileIsBuilt ? probes.probeOfLine(after, line) : Probe.FILE_NOT_BUILT;
-            boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
-            if (inDefinition) {
-                DefinitionPart part = new DefinitionPart(
-                        units.get(0).first(), probe.whyNoInstructions().kind());
-                boolean alreadyCounted = !countedParts.add(part);
-                if (alreadyCounted) {
-                    continue;
-                }
-            }
-            if (probe.equals(Probe.NOTHING_TO_RUN) || isLabelMergedIntoCode(line, units, probe)) {
+            boolean repeatsDefinition = isInsideDefinition(units) && !definitions.countOnce(units.get(0), probe);
+            if (repeatsDefinition || probe.equals(Probe.NOTHING_TO_RUN) || isLabelMergedIntoCode(line, units, probe)) {
                 continue;
             }
             if (units.stream().allMatch(Unit::isStructural)) {
@@ -126,14 +117,26 @@ final class SourceHunks {
         return codeLines.isEmpty() ? structuralLines : codeLines;
     }
 
+    private static boolean isInsideDefinition(List<Unit> unitsOnLine) {
+        return unitsOnLine.size() == 1 && unitsOnLine.get(0).is(Unit.Kind.DEFINITION);
+    }
+
     /**
-     * A macro or table of many lines usually has one part, and so counts as one line. If an {@code #if} leaves out some
-     * of its lines, they form a second part, which counts as a second line.
-     *
-     * @param firstLine where the definition begins
-     * @param whyNoInstructions why the line has no instructions, if it has none
+     * Makes a macro or table of many lines count as one line. If an {@code #if} leaves out some of its lines, these
+     * count as a second line, so that the report shows them as not built.
      */
-    private record DefinitionPart(int firstLine, Reason.Kind whyNoInstructions) {}
+    private static final class CountedDefinitions {
+        /** The lines of one definition that all have instructions, or all lack them for the same kind of reason. */
+        private record Part(int firstLineOfDefinition, Reason.Kind whyNoInstructions) {}
+
+        private final Set<Part> counted = new HashSet<>();
+
+        /** Counts a line of a definition, and returns true. Returns false if a line of the same part has counted. */
+        boolean countOnce(Unit definition, Probe probeOfLine) {
+            Reason reason = probeOfLine.whyNoInstructions();
+            return counted.add(new Part(definition.first(), reason.kind()));
+        }
+    }
 
     private int[] linesWithTokens(Series.Hunk hunk) {
         return after.tokens().stream()
@@ -143,7 +146,10 @@ final class SourceHunks {
                 .toArray();
     }
 
-    /** Whether a line has only labels, which the compiler has merged into the code around them. */
+    /**
+     * Whether a line has only labels, which the compiler has merged into the code around them. Such a line is not
+     * counted: a label does nothing itself, and no instruction could show for certain that it was reached.
+     */
     private boolean isLabelMergedIntoCode(int line, List<Unit> units, Probe probe) {
         return probe.equals(Probe.OPTIMISED_AWAY)
                 && units.stream().allMatch(unit -> unit.is(Unit.Kind.LABEL))

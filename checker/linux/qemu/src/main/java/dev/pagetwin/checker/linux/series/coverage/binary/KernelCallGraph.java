@@ -76,8 +76,10 @@ public final class KernelCallGraph {
             }
             // Several symbols may share an address. A name with a leading underscore is usually a label of the linker,
             // so it does not replace an earlier symbol.
-            symbols.merge(
-                    symbol.address(), symbol, (earlier, later) -> later.name().startsWith("_") ? earlier : later);
+            boolean looksLikeLinkerLabel = symbol.name().startsWith("_");
+            if (!looksLikeLinkerLabel || !symbols.containsKey(symbol.address())) {
+                symbols.put(symbol.address(), symbol);
+            }
             if (symbol.name().equals(ElfSymbol.IMAGE_START)) {
                 graph.imageStart = symbol.address();
             }
@@ -124,6 +126,7 @@ public final class KernelCallGraph {
 
     /** Notes what a function calls, and which addresses it computes. */
     private void findCallsAndAddresses(Node function, long start, ByteBuffer image) {
+        // Code computes an address in two instructions: ADRP gives its page, and ADD adds its offset in that page.
         Set<Long> pages = new HashSet<>();
         Set<Integer> offsets = new HashSet<>();
         long end = start + (long) A64.INSTRUCTION_BYTES * (function.end - function.first);
@@ -143,9 +146,8 @@ public final class KernelCallGraph {
                 offsets.add(A64.addImmediate(word));
             }
         }
-        // Code computes an address as a page (ADRP) plus an offset (ADD). We do not track registers, so we combine each
-        // page with each offset. A wrong combination may mark an unreachable function as reachable, but never the
-        // reverse.
+        // We do not track registers, so we combine each page with each offset. A wrong combination may mark an
+        // unreachable function as reachable, but never the reverse.
         pages.forEach(page -> offsets.forEach(offset -> noteAddressTaken(page + offset, function)));
     }
 
@@ -159,9 +161,19 @@ public final class KernelCallGraph {
 
     /** Returns the function that contains the instruction with this number, if there is one. */
     public Optional<Node> at(int instruction) {
+        Map.Entry<Long, Node> atOrBefore = functions.floorEntry(addressOf(instruction));
+        if (atOrBefore == null) {
+            return Optional.empty();
+        }
+        Node function = atOrBefore.getValue();
+        return instruction < function.end ? Optional.of(function) : Optional.empty();
+    }
+
+    /**
+     * An instruction's number lacks the upper bits of its address, so the address is counted from the Image's start.
+     */
+    private long addressOf(int instruction) {
         int instructionsFromStart = instruction - Trace.instructionNumber(imageStart);
-        long address = imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
-        Map.Entry<Long, Node> entry = functions.floorEntry(address);
-        return entry == null || instruction >= entry.getValue().end ? Optional.empty() : Optional.of(entry.getValue());
+        return imageStart + (long) A64.INSTRUCTION_BYTES * instructionsFromStart;
     }
 }

@@ -51,11 +51,11 @@ final class LineDump {
     /** The last column of a row at which a statement starts. */
     private static final String STATEMENT_MARK = "x";
 
-    /** The result of {@link String#lastIndexOf} for a text that does not occur. */
-    private static final int NOT_FOUND = -1;
-
     private final Build build;
-    /** Whether rows for the lines of inlined calls must be added. gcc writes such rows, and clang does not. */
+    /**
+     * Whether to add the rows that clang omits. If line 10 calls a function that is inlined, gcc writes a row for line
+     * 10. clang writes rows only for the lines of that function.
+     */
     private final boolean needsInlinedCalls;
 
     /** The result: the rows of each file, by path. */
@@ -132,13 +132,17 @@ final class LineDump {
      */
     private void parseRow(String line) {
         // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
-        boolean startsStatement = line.endsWith(STATEMENT_MARK);
-        int addressColumn = startsStatement ? line.lastIndexOf(KERNEL_ADDRESS) : NOT_FOUND;
-        if (addressColumn == NOT_FOUND && line.contains(END_OF_SEQUENCE)) {
+        if (line.endsWith(STATEMENT_MARK)) {
+            int addressColumn = line.lastIndexOf(KERNEL_ADDRESS);
+            boolean hasKernelAddress = addressColumn > 0;
+            if (hasKernelAddress) {
+                addStatementRow(line, addressColumn);
+                return;
+            }
+        }
+        if (line.contains(END_OF_SEQUENCE)) {
             // The next sequence starts without a heading.
             rowsUnderHeading = null;
-        } else if (addressColumn > 0) {
-            addStatementRow(line, addressColumn);
         }
     }
 
@@ -161,7 +165,9 @@ final class LineDump {
         }
     }
 
-    /** Files the unit's rows without a heading under their guessed path. If there is no guess, they are dropped. */
+    /**
+     * Guesses the path of the unit's rows that had no heading, and adds them. If there is no guess, they are dropped.
+     */
     private void endCompilationUnit() {
         withoutHeading.guessPath(build).ifPresent(path -> rowsOf(path).addAll(withoutHeading.rows()));
         rowsUnderHeading = null;

@@ -33,6 +33,9 @@ import java.util.TreeSet;
  * files. For each source file it then has the path, the number of rows, and the sorted rows.
  */
 public final class LineTable {
+    /** The name of the cache in the build's directory. Give it a new number if the format changes. */
+    private static final String CACHE_FILE = "lines-1";
+
     /** The sorted rows of each file, by path. See {@link #packRow} for their encoding. */
     private final Map<String, long[]> files;
 
@@ -46,7 +49,7 @@ public final class LineTable {
      * @throws SetupException if readelf fails, or the cache cannot be used
      */
     public static LineTable of(Build build, Toolchain tools) {
-        Path cache = build.directory().resolve("lines-1");
+        Path cache = build.directory().resolve(CACHE_FILE);
         try {
             if (!Checksums.intact(cache)) {
                 write(cache, LineDump.read(build, tools));
@@ -123,14 +126,17 @@ public final class LineTable {
     public Set<Integer> instructions(String path, int first, int last) {
         long[] rows = rows(path);
         Set<Integer> instructions = new HashSet<>();
-        // Find the first row whose line is at least "first". The key is 1 less than the smallest possible such row. No
-        // row equals the key, so binarySearch() returns -start - 1, where start is the index of the next greater row.
-        long keyBeforeFirst = packRow(first, /* address= */ 0) - 1;
-        int start = -Arrays.binarySearch(rows, keyBeforeFirst) - 1;
-        for (int i = start; i < rows.length && line(rows[i]) <= last; i++) {
+        for (int i = indexOfFirstRowFrom(rows, first); i < rows.length && line(rows[i]) <= last; i++) {
             instructions.add(instruction(rows[i]));
         }
         return instructions;
+    }
+
+    /** Returns the index of the first row that has this line or a later one. */
+    private static int indexOfFirstRowFrom(long[] rows, int line) {
+        long justBeforeLine = packRow(line, /* address= */ 0) - 1;
+        // No row equals that key, so binarySearch() returns -index - 1 for the index of the next greater row.
+        return -Arrays.binarySearch(rows, justBeforeLine) - 1;
     }
 
     /** The instructions of all lines of a function, including those of its inlined copies. */

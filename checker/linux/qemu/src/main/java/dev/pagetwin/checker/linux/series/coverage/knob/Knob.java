@@ -11,7 +11,7 @@ import java.util.Set;
  * @param path the source file that declares the knob
  * @param line the line of the declaration
  * @param writable whether the user can set the knob
- * @param stateNames the variables, static keys, macros and functions through which kernel code reads the knob's value
+ * @param namesOfValue the variables, static keys, macros and functions through which kernel code reads the knob's value
  * @param writeHandlers the functions that run when the knob is set
  */
 public record Knob(
@@ -20,7 +20,7 @@ public record Knob(
         String path,
         int line,
         boolean writable,
-        Set<String> stateNames,
+        Set<String> namesOfValue,
         Set<String> writeHandlers) {
     /** How a knob is declared. */
     public enum Kind {

@@ -32,7 +32,7 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
     private static final Pattern MODULE_PARAMETER =
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
-    /** The calls that create a proc file, and the macros of the table of {@code /proc/PID}. */
+    /** The calls that create a proc file. {@code REG} and {@code ONE} are the macros for the files in /proc/PID. */
     private static final Pattern PROC = Pattern.compile("proc_create\\w*|REG|ONE");
 
     private static final Set<String> BOOT_PARAMETERS = Set.of("__setup", "early_param", "core_param");
@@ -118,13 +118,14 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
         return words;
     }
 
-    /**
-     * Whether this declares a file, and {@link #name} is the file's real name. A sysfs macro takes the name without
-     * quotes. For the other kinds of file, the name must be a string literal, and not a variable.
-     */
+    /** Whether this declares a file, and {@link #name} is the file's real name, and not that of a variable. */
     public boolean isNamedFile() {
-        boolean nameIsStringLiteral = words.contains('"' + name + '"');
-        return kind == Kind.SYSFS || (kind != Kind.BOOT_PARAMETER && nameIsStringLiteral);
+        return switch (kind) {
+            case BOOT_PARAMETER -> false;
+            // A sysfs macro takes the name without quotes.
+            case SYSFS -> true;
+            default -> words.contains('"' + name + '"');
+        };
     }
 
     /** Whether the user can set the knob, as far as the declaration shows. */
@@ -138,7 +139,8 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
     }
 
     /**
-     * Whether the function or table of operations with the name {@code handler} serves this knob. That is so if:
+     * Whether the function or table of operations with the name {@code handler} serves this knob, judged by this
+     * declaration alone. ({@link #handlersIn} also looks inside the tables.) That is so if:
      *
      * <ul>
      *   <li>the declaration mentions the handler;
