@@ -30,6 +30,16 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
         return new Reach(hash(sites), executed.within(patch.functions()).pathHash(), sites, /* differs= */ false);
     }
 
+    /** Whether a changed instruction ran. */
+    boolean ranChangedCode() {
+        return path != NONE.path;
+    }
+
+    /** Whether any instruction of a changed function ran. */
+    boolean enteredChangedFunction() {
+        return context != NONE.context;
+    }
+
     /**
      * Adds the base's path through its old code, as negative sites. A patch that deletes a condition has no branch to
      * tell apart the cases that it now treats alike, but the base has.

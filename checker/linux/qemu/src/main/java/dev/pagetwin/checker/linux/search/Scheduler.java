@@ -28,7 +28,7 @@ import java.util.Map;
  */
 public final class Scheduler {
     /** How many jobs {@link #runAll} submits before it waits for a result. */
-    private static final int JOBS_AHEAD = 16;
+    private static final int RUN_ALL_QUEUE_LENGTH = 16;
 
     /** Watches a search. The search ends when {@link #shouldStop} returns true. */
     public interface Listener extends Stop {
@@ -49,9 +49,9 @@ public final class Scheduler {
      * A source with its share of the work.
      *
      * @param strategy the kind of test, under which the report lists the source's work
-     * @param weight for a steering source, a relative weight: these sources divide the steps in proportion to their
-     *     weights, and get more if one of them has no job. For a side source, a percentage: with 10, the source may
-     *     spend a tenth of the steps that the steering sources have spent
+     * @param weight how much work the source gets. Steering sources with the weights 30 and 10 divide the steps 3 to 1,
+     *     as long as both have jobs. A side source with the weight 10 may spend 10 % of what the steering sources have
+     *     spent
      */
     public record Share(Strategy strategy, int weight, Source source) {}
 
@@ -61,7 +61,7 @@ public final class Scheduler {
      * @param testsRun the number of tests that were run
      * @param possible how many tests there are in all, or 0 if that is unknown
      * @param cost in steps
-     * @param leftOut for each description of tests that were not run, the number of those tests
+     * @param leftOut how many tests were not run, keyed by a description of those tests
      */
     public record StrategyTotals(Strategy strategy, long testsRun, long possible, long cost, Map<String, Long> leftOut) {}
 
@@ -110,7 +110,8 @@ public final class Scheduler {
     public void runUntil(long limit, Engine engine, Listener listener) {
         while (steeringSteps < limit && !listener.shouldStop()) {
             listener.progress(steeringSteps, limit);
-            submitJobs(limit, engine);
+            submitSideJobs(engine);
+            submitSteeringJobs(maxSteeringJobs(limit), engine);
             if (running.isEmpty()) {
                 return;
             }
@@ -118,26 +119,31 @@ public final class Scheduler {
         }
     }
 
-    /**
-     * Submits jobs. First, each side source may submit a job, if it has none running and has not exceeded its
-     * percentage. Then the steering sources submit as many jobs as may run at a time.
-     */
-    private void submitJobs(long limit, Engine engine) {
-        // Near the end of the budget, fewer jobs are planned ahead, so that little work is submitted and never used.
-        // Only half of the remaining budget is planned, and at least one job.
-        long jobsLeftInBudget = (limit - steeringSteps) / SearchBudget.STEPS_PER_JOB;
-        long maxJobsAhead = SearchBudget.maxJobsAhead(steeringSteps);
-        long maxRunningJobs = Math.min(maxJobsAhead, 1 + jobsLeftInBudget / 2);
+    /** Submits a job of each side source that has none running and has not exceeded its percentage. */
+    private void submitSideJobs(Engine engine) {
         for (SourceAccount account : accounts) {
-            boolean isWithinShare = account.isWithinPercentageOf(steeringSteps);
-            boolean mayRunSideJob = account.runningJobs() == 0 && isWithinShare;
-            if (!account.steersSearch() && mayRunSideJob) {
+            boolean mayRun = account.runningJobs() == 0 && account.isWithinPercentageOf(steeringSteps);
+            if (!account.steersSearch() && mayRun) {
                 submitNext(account, engine);
             }
         }
-        boolean hasSubmitted = true;
-        while (hasSubmitted && steeringJobs() < maxRunningJobs) {
-            hasSubmitted = submitLeastServed(engine);
+    }
+
+    /**
+     * How many jobs of steering sources may be running now. Only half of the remaining budget is planned ahead, so that
+     * little work is submitted and never used.
+     */
+    private long maxSteeringJobs(long stepLimit) {
+        long jobsLeftInBudget = (stepLimit - steeringSteps) / SearchBudget.STEPS_PER_JOB;
+        return Math.min(SearchBudget.maxJobsAhead(steeringSteps), 1 + jobsLeftInBudget / 2);
+    }
+
+    /** Submits jobs of the steering sources, until {@code maxJobs} are running or no source has another. */
+    private void submitSteeringJobs(long maxJobs, Engine engine) {
+        while (steeringJobs() < maxJobs) {
+            if (!submitLeastServed(engine)) {
+                return;
+            }
         }
     }
 
@@ -154,9 +160,9 @@ public final class Scheduler {
      * passed over. Returns false if no steering source has a job.
      */
     private boolean submitLeastServed(Engine engine) {
-        List<SourceAccount> byLoad = new ArrayList<>(accounts);
-        byLoad.sort(Comparator.comparingDouble(SourceAccount::load));
-        for (SourceAccount account : byLoad) {
+        List<SourceAccount> leastServedFirst = new ArrayList<>(accounts);
+        leastServedFirst.sort(Comparator.comparingDouble(SourceAccount::load));
+        for (SourceAccount account : leastServedFirst) {
             if (account.steersSearch() && submitNext(account, engine)) {
                 return true;
             }
@@ -220,7 +226,7 @@ public final class Scheduler {
         Deque<Job> submitted = new ArrayDeque<>();
         while (!stop.shouldStop()) {
             // Submit jobs while there is room and the source has any. Otherwise wait for the oldest job.
-            Job job = submitted.size() < JOBS_AHEAD ? source.next() : null;
+            Job job = submitted.size() < RUN_ALL_QUEUE_LENGTH ? source.next() : null;
             if (job != null) {
                 submitted.add(job);
                 engine.submit(job);

@@ -74,20 +74,30 @@ public final class Statistics {
      * counts the calls that were not plain system calls; see {@link #addDetours}.
      */
     public void addChecks(Outcome outcome) {
+        addInvariantChecks(outcome);
+        addMmuChecks(outcome);
+        addDetours(outcome.program().calls(), outcome.trace());
+    }
+
+    /** The invariants are checked on a copy of the kernel's data structures, which is taken after each call. */
+    private void addInvariantChecks(Outcome outcome) {
         outcome.monitoring()
                 .invariants()
                 .checkCounts()
                 .forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
-        // How often the kernel's data structures were read after a call, and how often a busy kernel thread prevented
-        // it.
-        add(Counter.STATES, outcome.trace().states().size());
-        add(Counter.BUSY_STATES, outcome.trace().skippedStateCount());
+        int copiesTaken = outcome.trace().states().size();
+        int copiesSkippedWhileKernelWasBusy = outcome.trace().skippedStateCount();
+        add(Counter.STATES, copiesTaken);
+        add(Counter.BUSY_STATES, copiesSkippedWhileKernelWasBusy);
+    }
+
+    /** Counts how often each TLB or tag rule was checked, and how often each permitted exception was used. */
+    private void addMmuChecks(Outcome outcome) {
         MmuTrace mmu = outcome.trace().mmu();
         if (!mmu.events().isEmpty()) {
             // Count the program under the break-before-make level that its CPU reports.
             add(CounterGroup.BBM_LEVEL, String.valueOf(mmu.bbmLevel()), 1);
         }
-        // How often each TLB or tag rule was checked, and how often each permitted exception to the rules was used.
         MmuChecks checks = outcome.monitoring().rules();
         for (MmuRule rule : MmuRule.values()) {
             add(CounterGroup.MONITOR, rule.title(), checks.reached(rule));
@@ -95,7 +105,6 @@ public final class Statistics {
         for (Exemption exemption : Exemption.values()) {
             add(CounterGroup.EXEMPTION, Output.lowerCaseName(exemption), checks.exempted(exemption));
         }
-        addDetours(outcome.program().calls(), outcome.trace());
     }
 
     /** Counts the <em>detours</em>: calls of the program that the guest did not carry out as one plain system call. */
@@ -126,15 +135,16 @@ public final class Statistics {
         for (int number = 1; number <= outcome.judgedCalls(); number++) {
             Call call = outcome.program().calls().get(number - 1);
             Trace.Completion completion = outcome.trace().completion(number);
-            if (completion != null && completion.seen().result() >= 0) {
+            boolean hasSucceeded = completion != null && completion.seen().result() >= 0;
+            if (hasSucceeded) {
                 add(CounterGroup.CALL, call.type().text(), 1);
             }
         }
     }
 
     /** Counts one check for leaks of kernel memory, and the vmstat events that its programs have caused. */
-    void addLeakCheck(Usage growth) {
+    void addLeakCheck(Usage increaseDuringCheck) {
         add(Counter.LEAK_CHECKS, 1);
-        growth.vmstat().forEach((event, count) -> add(CounterGroup.VMSTAT, event, count));
+        increaseDuringCheck.vmstat().forEach((event, count) -> add(CounterGroup.VMSTAT, event, count));
     }
 }

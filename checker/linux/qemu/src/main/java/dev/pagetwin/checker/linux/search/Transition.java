@@ -13,15 +13,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One tested system call: the state of memory in which it was made, the call, and its result. This is the basic test
- * with which the search examines a kernel patch. The {@link Corpus} collects all transitions.
+ * One system call that was tested in one state of memory, and the verdict. This is the basic test with which the search
+ * examines a kernel patch. The {@link Corpus} collects all transitions.
  *
- * @param from the state before the call: a <em>start state</em>, such as a swapped-out shared folio, followed by any
- *     earlier calls
- * @param move the call, with its pages given relative to the folio under test
- * @param program the calls that build the state, and then the tested call
- * @param reach the part of the patch that the call ran
- * @param steps the cost of that program, in steps of the {@link SearchBudget}. A step is about one system call
+ * <p>Each test is about one folio. For example: map a PMD-sized folio, fork, and then test an mprotect of its head
+ * page. {@code from} and {@code move} describe that test without addresses, and {@code program} is what really ran.
+ *
+ * @param from all that precedes the tested call: how the folio is set up, and any earlier calls. In the example,
+ *     {@code folio=pmd; fork}
+ * @param move the tested call. In the example, "mprotect the head page"
+ * @param program the system calls for {@code from} and then for {@code move}, with real addresses
+ * @param reach the part of the patch that the tested call ran
+ * @param steps the cost of the program, in steps of the {@link SearchBudget}. A step is about one system call
  * @param pages the states of the pages after the call; empty if they were not observed
  * @param differences how the behaviour differs from that of the kernel without the patch, including differences that
  *     depend on timing
@@ -43,16 +46,21 @@ public record Transition(
     public enum Result {
         /** The call did not run the patch, so its effect was not checked. */
         MISSED_PATCH,
+        /** Nothing has failed, but the two kernels were not fully compared. */
         PASSED,
         /** The program ended early for a reason that the specification allows. */
         ABANDONED,
-        /** The program has passed with and without the patch, and all that a process can observe was compared. */
+        /**
+         * The program ran to its end with and without the patch, and all that a process can observe was compared. That
+         * does not mean that it was equal: see {@link Transition#differences}.
+         */
         COMPARED,
         FAILED,
         /** The failure may be a security bug, so no report may name the call. */
         FAILED_PRIVATELY
     }
 
+    /** The tested call with real addresses, which is the last call of the program. */
     public Call call() {
         return program.calls().get(program.calls().size() - 1);
     }
@@ -93,13 +101,17 @@ public record Transition(
         return result != Result.MISSED_PATCH;
     }
 
+    /** The state that the tested call leads to. */
     public State after() {
         return hasNoCall() ? from : from.then(move);
     }
 
     /** Computes the address space after the call. Keeping one for each transition would take much memory. */
     public AddressSpace addressSpaceAfter(Capabilities kernel) {
-        return Optional.ofNullable(AddressSpace.of(kernel, from.then(move))).orElseThrow();
+        // Unlike after(), this includes Move.NO_CALL, which is carried out as a sleep call.
+        AddressSpace space = AddressSpace.of(kernel, from.then(move));
+        // The space is null only if a call cannot be made, and these calls have been made already.
+        return Optional.ofNullable(space).orElseThrow();
     }
 
     /** Returns a copy with another result, and with empty {@link #pages} and {@link #differences}. */
@@ -127,19 +139,18 @@ public record Transition(
 
     /** Whether the call ran a changed instruction. */
     public boolean ranPatch() {
-        // path() is a hash of the changed code that ran.
-        return reach.path() != Reach.NONE.path();
+        return reach.ranChangedCode();
     }
 
     /** Whether the call ran any instruction of a function that the patch changes. */
     public boolean enteredChangedFunction() {
-        // context() is a hash of all code that ran in the changed functions.
-        return reach.context() != Reach.NONE.context();
+        return reach.enteredChangedFunction();
     }
 
     /**
-     * Whether the patched kernel can be compared with the unpatched one after these calls. An injected failure rules
-     * that out. So does a call that picks other pages in each boot, which has the flag {@code NOT_COMPARED}.
+     * Whether the patched kernel can be compared with the unpatched one after these calls. That is impossible after an
+     * injected failure. It is also impossible after a call with the flag {@code NOT_COMPARED}: which pages such a call
+     * affects varies from boot to boot.
      */
     public static boolean canCompareKernelsAfter(List<Move> moves) {
         return moves.stream().noneMatch(move -> move.hasInjectedFailure() || move.has(CallRow.Flag.NOT_COMPARED));

@@ -31,8 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       about the cost of one system call.
  * </ul>
  *
- * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
- * named {@code theirs} to the base.
+ * <p>A worker holds VMs only during a job.
  */
 public final class Worker implements Stop {
     private final Kernels kernels;
@@ -55,11 +54,11 @@ public final class Worker implements Stop {
     private @Nullable MeteredKernel base;
 
     public Worker(Kernels kernels, Stop stop) {
-        Vm.Image unpatched = kernels.base();
+        Vm.Image baseImage = kernels.base();
         this.kernels = kernels;
         this.stop = stop;
         this.testedRunner = new Runner(kernels.tested());
-        this.baseRunner = unpatched == null ? null : new Runner(unpatched);
+        this.baseRunner = baseImage == null ? null : new Runner(baseImage);
         // This is a placeholder, which run() replaces for each job.
         this.tested = new MeteredKernel(testedRunner, unused -> {});
     }
@@ -74,15 +73,15 @@ public final class Worker implements Stop {
     public JobResult run(Job job) {
         result = JobResult.empty();
         // Closing a runner releases its VMs. The runner itself can be used again.
-        try (Runner ours = testedRunner;
-                @Nullable Runner theirs = baseRunner) {
-            forgetPreviousJob(ours);
-            tested = new MeteredKernel(ours, this::addChecksAndBranches);
-            base = theirs == null ? null : new MeteredKernel(theirs, this::addBaseBranches);
+        try (Runner openTested = testedRunner;
+                @Nullable Runner openBase = baseRunner) {
+            forgetPreviousJob();
+            tested = new MeteredKernel(openTested, this::addChecksAndBranches);
+            base = openBase == null ? null : new MeteredKernel(openBase, this::addBaseBranches);
             if (!shouldStop()) {
                 job.run(this);
             }
-            addTotalsOfJob(ours);
+            addTotalsOfJob();
         } catch (GuestException e) {
             if (result.failures().isEmpty()) {
                 throw e;
@@ -93,37 +92,39 @@ public final class Worker implements Stop {
         return result;
     }
 
-    private static void forgetPreviousJob(Runner runner) {
-        runner.coverage().clear();
-        runner.rulesForReview().clear();
-        runner.errorsBetweenPrograms().clear();
+    private void forgetPreviousJob() {
+        testedRunner.coverage().clear();
+        testedRunner.rulesForReview().clear();
+        testedRunner.errorsBetweenPrograms().clear();
     }
 
     /** Adds to the result what the runner of the kernel under test has collected during the job, and the job's cost. */
-    private void addTotalsOfJob(Runner ours) {
-        result.coverage().or(ours.coverage());
-        // Some rules are too weak to fail a program: a violation only asks a person to review it. Count those
-        // violations.
-        ours.rulesForReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
-        // Count the errors between two test programs. They come from the executor, which makes the calls in the guest.
-        ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
+    private void addTotalsOfJob() {
+        result.coverage().or(testedRunner.coverage());
+        // These page table or TLB rules were broken without known harm. The report only asks the user to review them.
+        testedRunner.rulesForReview().forEach(rule -> count(CounterGroup.REVIEW, rule, 1));
+        // These are errors of the executor, our program in the guest that makes the system calls.
+        testedRunner.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
         count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
     }
 
-    /** Counts the checks that were made in a run, and records which way the branches in the patched code went. */
+    /**
+     * Counts the checks that were made in a run, and records which way the branches in the patched code went. A program
+     * may be paused after its first calls and resumed later. Each of those parts is passed to this method separately.
+     */
     private void addChecksAndBranches(Outcome outcome) {
         result.statistics().addChecks(outcome);
         result.branches().addAll(outcome.trace().branchesSincePause());
     }
 
-    /**
-     * Records which way the branches went in the code of the base that the patch replaces. The branches of both kernels
-     * share one set, so instruction n of the base gets the negative number ~n.
-     */
+    /** Records which way the branches went in the code of the base that the patch replaces. */
     private void addBaseBranches(Outcome outcome) {
-        outcome.trace()
-                .branchesSincePause()
-                .forEach(old -> result.branches().add(new Trace.Branch(~old.instruction(), old.taken())));
+        for (Trace.Branch branch : outcome.trace().branchesSincePause()) {
+            // The branches of both kernels share one set. To keep them apart, the base's instructions 0, 1, 2 ... are
+            // stored as -1, -2, -3 ...
+            int negativeNumber = -1 - branch.instruction();
+            result.branches().add(new Trace.Branch(negativeNumber, branch.taken()));
+        }
     }
 
     public Kernels kernels() {
@@ -148,8 +149,7 @@ public final class Worker implements Stop {
      * null if the prefix or the call does not run to its end.
      */
     public @Nullable Profile profile(Program prefix, Call call) {
-        return tested.profile(
-                prefix, call, outcome -> reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null));
+        return tested.profile(prefix, call, this::reportFailuresOf);
     }
 
     /**
@@ -157,10 +157,10 @@ public final class Worker implements Stop {
      * race uses such an interrupt to preempt a call. The latency is measured once for each number of CPUs.
      */
     public int interruptLatency(int cpus) {
-        // A program's setup holds the settings of its guest.
-        Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
+        // Any guest with that many CPUs will do. Take the default settings, with a swap device that the kernel has.
+        Call settings = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
         return latencyByCpuCount.computeIfAbsent(
-                cpus, unused -> tested.measureInterruptLatency(Race.onCpus(setup, cpus)));
+                cpus, unused -> tested.measureInterruptLatency(Race.onCpus(settings, cpus)));
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */
@@ -187,23 +187,35 @@ public final class Worker implements Stop {
         result.statistics().add(group, member, count);
     }
 
+    /** Adds the failures of one program on the kernel under test to the result, if it has any. */
+    public void reportFailuresOf(Outcome outcome) {
+        reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+    }
+
     /**
      * Adds the failures of a program on either kernel to the result, if it has any.
      *
      * @param earlier the programs that ran before it in the same boot
+     * @param ours the outcome on the kernel under test
      * @param theirs the outcome on the base, or null if the program did not run there
      */
     public void reportFailures(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
-        Failure baseFailure = theirs == null ? null : theirs.failure();
-        if (ours.failure() != null || baseFailure != null) {
-            Finding findingOnBase =
-                    theirs != null && baseFailure != null ? new Finding(theirs.program(), baseFailure) : null;
+        Finding findingOnBase = theirs == null ? null : findingIfFailed(theirs);
+        if (ours.failure() != null || findingOnBase != null) {
             result.failures()
                     .add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), findingOnBase));
         }
     }
 
-    /** Runs a program from its start on the kernel under test, and counts the checks that were made in it. */
+    private static @Nullable Finding findingIfFailed(Outcome outcome) {
+        Failure failure = outcome.failure();
+        return failure == null ? null : new Finding(outcome.program(), failure);
+    }
+
+    /**
+     * Runs a program from its start on the kernel under test, and counts the checks that were made in it. A direct call
+     * of {@code tested().runner()} would not count them.
+     */
     public Outcome runWhole(Program program) {
         Outcome outcome = tested.runner().run(program);
         result.statistics().addChecks(outcome);
@@ -214,19 +226,21 @@ public final class Worker implements Stop {
      * Runs an outcome's program on the base too, and reports any <em>regression</em>: a call that works only on the
      * base. Does nothing if there is no base, or if the outcome shows that no regression is possible.
      */
-    public void checkForRegression(Outcome ours) {
-        MeteredKernel theirs = base;
-        if (theirs != null && Regression.needsRunOnBase(ours, /* first= */ 1)) {
-            checkForRegression(ours, theirs.runner().run(ours.program()));
+    public void checkForRegression(Outcome onTested) {
+        MeteredKernel baseKernel = base;
+        int firstCallToJudge = 1;
+        if (baseKernel != null && Regression.needsRunOnBase(onTested, firstCallToJudge)) {
+            Outcome onBase = baseKernel.runner().run(onTested.program());
+            checkForRegression(onTested, onBase);
         }
     }
 
     /** Reports a regression, which is a call that works only on the base, if the outcomes show one. */
-    public void checkForRegression(Outcome ours, Outcome theirs) {
+    public void checkForRegression(Outcome onTested, Outcome onBase) {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
-        Failure regression = Regression.findBetween(theirs, ours);
+        Failure regression = Regression.findBetween(onBase, onTested);
         if (regression != null) {
-            Finding finding = new Finding(ours.program(), regression).withoutCallsAfterFailure();
+            Finding finding = new Finding(onTested.program(), regression).withoutCallsAfterFailure();
             result.failures().add(new JobResult.Failed(finding));
         }
     }

@@ -51,13 +51,30 @@ final class Codec {
     /** Wraps a list of jobs, which may be of different classes, in a record that {@link #encode} accepts. */
     record Jobs(List<Job> jobs) {}
 
+    private Codec() {}
+
+    static String encode(Record value) {
+        return FORMAT.encode(value);
+    }
+
+    /**
+     * The inverse of {@link #encode}.
+     *
+     * @throws FormatException unless this version of pagetwin could have written the text
+     */
+    static <T extends Record> T decode(String text, Class<T> type) {
+        return FORMAT.decode(text, type);
+    }
+
     /**
      * Writes a job as a JSON object with one entry. The key is the job's class name, and the value holds its fields.
      */
     private static final class JobAdapter implements JsonSerializer<Job>, JsonDeserializer<Job> {
         @Override
         public JsonElement serialize(Job job, Type type, JsonSerializationContext context) {
-            return context.serialize(Map.of(job.getClass().getName(), context.serialize(job)), Map.class);
+            String className = job.getClass().getName();
+            JsonElement fields = context.serialize(job);
+            return context.serialize(Map.of(className, fields), Map.class);
         }
 
         /** @throws JsonParseException if the JSON names a class that is missing or is not a job */
@@ -95,21 +112,6 @@ final class Codec {
         } catch (CexException e) {
             throw new IllegalArgumentException(e);
         }
-    }
-
-    private Codec() {}
-
-    static String encode(Record value) {
-        return FORMAT.encode(value);
-    }
-
-    /**
-     * The inverse of {@link #encode}.
-     *
-     * @throws FormatException unless this version of pagetwin could have written the text
-     */
-    static <T extends Record> T decode(String text, Class<T> type) {
-        return FORMAT.decode(text, type);
     }
 
     /**

@@ -35,11 +35,12 @@ import java.util.concurrent.ConcurrentLinkedDeque;
  * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the node gets another shipment or
  * ends.
  *
- * @param encoded an {@link Origin}, as JSON
- * @param files for the path of each kernel image and initramfs on the driver, a handle whose {@code run} gives the
- *     file's contents
+ * @param originJson an {@link Origin}, as JSON
+ * @param files the kernel images and initramfs files, by their path on the driver. Each value comes from
+ *     {@link Cluster#share}: it is small, and its {@code run} method fetches the file's bytes. So a file is sent to a
+ *     node only once, and not with every job
  */
-record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
+record Shipment(UUID id, String originJson, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
     /** Identifies this process, so that a node can tell whether it is the driver's own process. */
     static final UUID PROCESS = UUID.randomUUID();
 
@@ -48,11 +49,10 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
     /**
      * The shipment that this process has installed, if any, by its id. The map has at most one entry.
      *
-     * <p>A thread holds this map's lock for a whole installation. The reason is that installing takes a file lock on
-     * the kernel cache. A file lock belongs to the whole process, so one thread could release it while another needs
-     * it.
+     * <p>Only one thread may install at a time, so it holds this map's monitor throughout. The file lock on the kernel
+     * cache cannot ensure that: it belongs to the whole process, so it keeps out only other processes.
      */
-    private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
+    private static final Map<UUID, Installation> INSTALLATION_BY_ID = new HashMap<>();
 
     /**
      * What the driver tells a node.
@@ -70,7 +70,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
      * @param files the temporary copies of the kernel files
      * @param idleWorkers the {@link Worker}s that are free for reuse. Each job needs one while it runs
      */
-    private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idleWorkers) {
+    private record Installation(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idleWorkers) {
         void close() {
             pools.forEach(VmPool::close);
             files.removeIf(file -> file.toFile().delete());
@@ -86,8 +86,9 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
      * @throws Runner.Crash if the kernel crashes with no program running
      */
     JobResult run(Job job, Stop stop) throws IOException {
-        Installed installation = installed(stop);
+        Installation installation = installIfNeeded(stop);
         Worker idle = installation.idleWorkers.poll();
+        // A worker is reused for later jobs, so it does not get this job's stop. A job that has begun runs to its end.
         Worker worker = idle == null ? new Worker(installation.kernels, Stop.NEVER) : idle;
         JobResult result = worker.run(job);
         installation.idleWorkers.push(worker);
@@ -96,8 +97,8 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
 
     /** Shuts down the VMs that this process has for this shipment, and deletes its copies of the kernel files. */
     void release() {
-        synchronized (INSTALLED) {
-            Installed installation = INSTALLED.remove(id);
+        synchronized (INSTALLATION_BY_ID) {
+            Installation installation = INSTALLATION_BY_ID.remove(id);
             if (installation != null) {
                 installation.close();
             }
@@ -108,37 +109,38 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
      * Returns this shipment's installation. If there is none yet, any other shipment is removed, and this one
      * installed.
      */
-    private Installed installed(Stop stop) throws IOException {
-        synchronized (INSTALLED) {
-            Installed installation = INSTALLED.get(id);
+    private Installation installIfNeeded(Stop stop) throws IOException {
+        synchronized (INSTALLATION_BY_ID) {
+            Installation installation = INSTALLATION_BY_ID.get(id);
             if (installation == null) {
-                INSTALLED.values().forEach(Installed::close);
-                INSTALLED.clear();
+                INSTALLATION_BY_ID.values().forEach(Installation::close);
+                INSTALLATION_BY_ID.clear();
                 installation = install(stop);
-                INSTALLED.put(id, installation);
+                INSTALLATION_BY_ID.put(id, installation);
             }
             return installation;
         }
     }
 
-    private Installed install(Stop stop) throws IOException {
-        Origin origin = Codec.decode(encoded, Origin.class);
-        KernelCache cache = origin.process().equals(PROCESS) ? KernelCache.at(origin.cache()) : KernelCache.standard();
-        Setup setup = new Setup(cache, origin.mirror(), line -> {}, activity -> {}, stop);
+    private Installation install(Stop stop) throws IOException {
+        Origin origin = Codec.decode(originJson, Origin.class);
+        boolean isDriverProcess = origin.process().equals(PROCESS);
+        KernelCache cache = isDriverProcess ? KernelCache.at(origin.cache()) : KernelCache.standard();
+        // Setup downloads what this machine lacks. Its messages are discarded.
+        Setup setup = new Setup(cache, origin.mirror(), /* log= */ line -> {}, /* progress= */ activity -> {}, stop);
         Campaign campaign = origin.campaign();
         List<Path> copies = new ArrayList<>();
         List<VmPool> pools = new ArrayList<>();
         for (VmConfig vm : campaign.vms()) {
             Path image = receive(vm.image(), copies);
             Path initramfs = receive(vm.initramfs(), copies);
-            // adopt() adapts the driver's VM configuration to this machine's QEMU and files.
             pools.add(new VmPool(setup.adaptToThisMachine(vm, image, initramfs)));
         }
         // The kernel under test comes first. The kernel without the patch, if any, comes second.
         VmPool tested = pools.get(0);
         VmPool base = pools.size() > 1 ? pools.get(1) : null;
         Kernels kernels = new Kernels(campaign.kernel(), campaign.patch(), tested, base);
-        return new Installed(kernels, pools, copies, new ConcurrentLinkedDeque<>());
+        return new Installation(kernels, pools, copies, new ConcurrentLinkedDeque<>());
     }
 
     /** Writes a file of the driver to a temporary file, adds that to {@code copies}, and returns it. */

@@ -13,12 +13,13 @@ import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.state.State;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 
 /**
  * Builds an {@link Index}, which tells for each kernel function which cheap tests enter it. With the index, a later
@@ -43,12 +44,15 @@ public final class IndexBuilder implements Scheduler.Listener {
     /** The key is a position in {@link #functions}. */
     private final SortedMap<Integer, FunctionTests> testsByFunction = new TreeMap<>();
 
-    /** The names of the counterexamples that the base has passed. */
+    /**
+     * The names of the counterexamples that the base has passed. {@link FunctionTests} store positions in this list.
+     */
     private final List<String> passingCounterexamples = new ArrayList<>();
 
     /** The bugs that the base has already. Failures with the same title count as one bug, and the first is kept. */
     private final Map<String, Finding> failuresByTitle = new LinkedHashMap<>();
 
+    /** The code that the transitions have run so far. {@link FunctionTests} put tests first that have added to it. */
     private final FunctionTests.KnownCode knownCode = new FunctionTests.KnownCode();
 
     /** {@code functions} are all functions of the base, in ascending order. */
@@ -66,6 +70,7 @@ public final class IndexBuilder implements Scheduler.Listener {
 
     @Override
     public void progress(long spent, long budget) {
+        // "Once", because the index is cached for later searches.
         progress.at("indexing the base, once", spent, budget);
     }
 
@@ -75,45 +80,60 @@ public final class IndexBuilder implements Scheduler.Listener {
      */
     @Override
     public long take(Strategy strategy, JobResult result) {
-        for (JobResult.Failed failed : result.failures()) {
-            // ours() has the failures of the kernel being searched, which here is the base.
-            Failure failure = failed.ours().get(0);
-            failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
-        }
-        for (JobResult.TestedTransition tested : result.transitions()) {
-            if (!tested.transition().failed()) {
-                IndexCandidate candidate = IndexCandidate.of(tested.transition());
-                forEachFunction(tested.code(), (tests, code) -> tests.addCandidate(code, candidate, knownCode));
-            }
-        }
-        for (JobResult.Replayed counterexample : result.replayed()) {
-            if (counterexample.end() == ReplayEnd.COMPLETED) {
-                int position = passingCounterexamples.size();
-                forEachFunction(counterexample.code(), (tests, code) -> tests.addCounterexample(code, position));
-                passingCounterexamples.add(counterexample.name());
-            }
-        }
+        result.failures().forEach(this::addFailure);
+        result.transitions().forEach(this::addTransition);
+        result.replayed().forEach(this::addCounterexample);
         return 0;
     }
 
-    /** Splits code by function, and passes each part to {@code action}, with the tests of its function. */
-    private void forEachFunction(Code code, BiConsumer<FunctionTests, Code> action) {
-        // The array holds pairs of instruction numbers: the start and the end of each stretch that ran.
+    private void addFailure(JobResult.Failed failed) {
+        // This search has only one kernel, so "our" failures are those of the base.
+        Failure failure = failed.ours().get(0);
+        failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
+    }
+
+    private void addTransition(JobResult.TestedTransition tested) {
+        if (tested.transition().failed()) {
+            return;
+        }
+        IndexCandidate candidate = IndexCandidate.of(tested.transition());
+        for (int function : functionsEnteredBy(tested.code())) {
+            Code codeInFunction = functions.get(function).partOf(tested.code());
+            testsOf(function).addCandidate(codeInFunction, candidate, knownCode);
+        }
+    }
+
+    private void addCounterexample(JobResult.Replayed counterexample) {
+        if (counterexample.end() != ReplayEnd.COMPLETED) {
+            return;
+        }
+        int position = passingCounterexamples.size();
+        for (int function : functionsEnteredBy(counterexample.code())) {
+            Code codeInFunction = functions.get(function).partOf(counterexample.code());
+            testsOf(function).addCounterexample(codeInFunction, position);
+        }
+        passingCounterexamples.add(counterexample.name());
+    }
+
+    private FunctionTests testsOf(int function) {
+        return testsByFunction.computeIfAbsent(function, absent -> new FunctionTests());
+    }
+
+    /** Returns the functions in which the code lies, as ascending positions in {@link #functions}. */
+    private int[] functionsEnteredBy(Code code) {
+        BitSet entered = new BitSet();
+        // The bounds [10, 20, 50, 55] mean that the instructions 10 to 19 and 50 to 54 ran.
         int[] bounds = code.bounds();
-        // The position of the first function that may still need handling. Stretches and functions are both ascending.
-        int nextFunction = 0;
         for (int i = 0; i < bounds.length; i += 2) {
-            int stretchStart = bounds[i];
-            int stretchEnd = bounds[i + 1];
-            // Handle each function that this stretch overlaps. Never go back to a function that an earlier stretch
-            // overlapped, since partOf() has returned all stretches of that function already.
-            nextFunction = Math.max(nextFunction, functionAt(stretchStart));
-            while (nextFunction < functions.size() && functionStarts[nextFunction] < stretchEnd) {
-                FunctionTests tests = testsByFunction.computeIfAbsent(nextFunction, absent -> new FunctionTests());
-                action.accept(tests, functions.get(nextFunction).partOf(code));
-                nextFunction++;
+            int firstInstruction = bounds[i];
+            int endInstruction = bounds[i + 1];
+            int function = Math.max(0, functionAt(firstInstruction));
+            while (function < functions.size() && functionStarts[function] < endInstruction) {
+                entered.set(function);
+                function++;
             }
         }
+        return entered.stream().toArray();
     }
 
     /** The position of the last function that starts at or before an instruction, or -1. */
@@ -132,27 +152,42 @@ public final class IndexBuilder implements Scheduler.Listener {
      * @param counterexamples the names of all counterexamples of the search
      */
     public Index build(List<String> counterexamples) {
-        // Each kept transition is stored as a program: a State, which lists the calls to make. Functions share
-        // programs, so each program is stored once, and the row of each function refers to it by number.
-        Map<State, Integer> programNumbers = new LinkedHashMap<>();
+        // Many functions keep the same test. So the index has one list of test programs, and its rows hold positions in
+        // that list.
+        List<String> programs = new ArrayList<>();
+        Map<State, Integer> positionByProgram = new HashMap<>();
         List<Index.Row> rows = new ArrayList<>();
         for (Map.Entry<Integer, FunctionTests> function : testsByFunction.entrySet()) {
             FunctionTests tests = function.getValue();
-            int[] programs = tests.keptCandidates().stream()
-                    .mapToInt(state -> programNumbers.computeIfAbsent(state, absent -> programNumbers.size()))
-                    .toArray();
-            int[] counterexampleNumbers = tests.counterexampleNumbers();
-            if (programs.length + counterexampleNumbers.length > 0) {
-                rows.add(new Index.Row(functions.get(function.getKey()), programs, counterexampleNumbers));
+            int[] programPositions = addPrograms(tests.keptCandidates(), programs, positionByProgram);
+            int[] counterexamplePositions = tests.counterexampleNumbers();
+            if (programPositions.length + counterexamplePositions.length > 0) {
+                rows.add(new Index.Row(functions.get(function.getKey()), programPositions, counterexamplePositions));
             }
         }
-        List<String> texts =
-                programNumbers.keySet().stream().map(State::toString).toList();
-        // The rows number only the passing counterexamples. This array maps each of those numbers to a position in the
-        // list of all counterexamples.
-        int[] positions = passingCounterexamples.stream()
+        // The index stores no names of counterexamples. If b and d have passed out of [a, b, c, d], it stores [1, 3].
+        int[] passing = passingCounterexamples.stream()
                 .mapToInt(counterexamples::indexOf)
                 .toArray();
-        return new Index(texts, positions, rows, List.copyOf(failuresByTitle.values()));
+        return new Index(List.copyOf(programs), passing, rows, List.copyOf(failuresByTitle.values()));
+    }
+
+    /**
+     * Appends the text of each test to {@code programs}, unless it is there already, and returns the tests' positions.
+     * A {@link State} serves as a test program, since it lists the calls that lead to it.
+     */
+    private static int[] addPrograms(List<State> tests, List<String> programs, Map<State, Integer> positionByProgram) {
+        int[] positions = new int[tests.size()];
+        for (int i = 0; i < tests.size(); i++) {
+            State test = tests.get(i);
+            Integer position = positionByProgram.get(test);
+            if (position == null) {
+                position = programs.size();
+                programs.add(test.toString());
+                positionByProgram.put(test, position);
+            }
+            positions[i] = position;
+        }
+        return positions;
     }
 }

@@ -24,21 +24,25 @@ import java.util.Map;
  * parameters. The <em>outcome</em> of a run is the values that the test asks to see, such as the results of its calls.
  */
 public final class LitmusResults {
-    /** The runs of each case, keyed by {@link Litmus.Case#key}. */
-    private final Map<Object, CaseRuns> cases = new HashMap<>();
+    /** The runs of each case. The key is the opaque object that {@link Litmus.Case#key} returns. */
+    private final Map<Object, CaseRuns> runsByCase = new HashMap<>();
 
     private final Statistics statistics = new Statistics();
+
+    // Three sets of kernel instructions, from the widest to the narrowest.
+    /** All instructions that ran, also to prepare the guest and to end the test's processes. */
     private final BitSet coverage = new BitSet();
-    private final BitSet ranByCalls = new BitSet();
-    /** The kernel instructions that the test's calls ran in passing runs. */
-    private final BitSet ranByPassingRuns = new BitSet();
+    /** The instructions that the test's own calls ran. */
+    private final BitSet coverageOfCalls = new BitSet();
+    /** The instructions that the test's own calls ran in runs that passed. */
+    private final BitSet coverageOfPassingCalls = new BitSet();
 
     private final List<Program> samples = new ArrayList<>();
 
     LitmusResults() {}
 
     CaseRuns runsOf(Litmus.Case testCase) {
-        return cases.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
+        return runsByCase.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
     }
 
     /** Adds the counters, coverage and failures of a job, which is a batch of runs of one case. */
@@ -46,8 +50,9 @@ public final class LitmusResults {
         statistics.add(result.statistics());
         coverage.or(result.coverage());
         for (JobResult.Failed failed : result.failures()) {
-            // ours() has the failures of this kernel. They may be security bugs, so the report gives no reason.
-            if (!failed.ours().isEmpty()) {
+            boolean hasFailedOnThisKernel = !failed.ours().isEmpty();
+            if (hasFailedOnThisKernel) {
+                // The failure may be a security bug, so the report gives no reason.
                 runsOf(testCase).addFailures(/* reason= */ "", /* count= */ 1);
             }
         }
@@ -63,14 +68,16 @@ public final class LitmusResults {
      * @param variant the form in which the case ran, for example with its racing calls reordered
      */
     boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
-        runs.code().addToAndReportGrowth(ranByCalls);
-        if (runs.count() == 0) {
+        runs.code().addToAndReportGrowth(coverageOfCalls);
+        boolean havePassed = runs.count() > 0;
+        if (!havePassed) {
             return false;
         }
-        boolean ranNewCode = runs.code().addToAndReportGrowth(ranByPassingRuns);
-        // The cases of a test may have different calls. Number the calls as in the test's file, so that outcomes
-        // compare.
-        RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(runs.answer());
+        boolean ranNewCode = runs.code().addToAndReportGrowth(coverageOfPassingCalls);
+        // An "any" line in the test's file stands for calls that differ from case to case. Leave those calls out of the
+        // outcome, so that all cases fit in one table.
+        RunOutcome outcomeOfAllCalls = runs.answer();
+        RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(outcomeOfAllCalls);
         // A difference only in measurements, such as the number of instructions, does not make an outcome new.
         boolean isNewOutcome = !runsOf(testCase).hasIgnoringMeasures(outcome);
         // Some variants run only to look for failures, and their outcomes are not shown.
@@ -98,7 +105,7 @@ public final class LitmusResults {
 
     /** The kernel instructions that the test's calls ran, also in runs that failed. */
     public BitSet ranByCalls() {
-        return ranByCalls;
+        return coverageOfCalls;
     }
 
     /** A sample of the passing programs: those that ran kernel code that no earlier passing program had run. */
@@ -112,8 +119,8 @@ public final class LitmusResults {
     }
 
     /**
-     * Returns notes on the calls that the guest did not carry out as one plain system call. An example is "the result
-     * is the first error of several system calls".
+     * Returns a note on each <em>detour</em>: a call that the guest did not carry out as one plain system call. An
+     * example is "the result is the first error of several system calls".
      */
     public List<String> notesOnIndirectResults() {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());

@@ -19,19 +19,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Hands out the {@link Job}s of a litmus test, and adds their results to the {@link LitmusResults}. A litmus test
- * consists of <em>cases</em>, each a short program of system calls. {@link SweepPhases} drives this class.
+ * consists of <em>cases</em>, each a short program of system calls. {@link SweepPhases} adds the cases.
  *
- * <p>The {@link CasePlanner} queues the first jobs of each case. The result of a job can lead to further jobs:
+ * <p>A plain case is simply run, by a {@link Schedules} job. A case with a {@code *} first needs a
+ * <em>preparation</em>, a job that finds out which values to try:
  *
  * <ul>
- *   <li>An {@link InjectionCount} has counted the allocations of a call that can be made to fail. The case then runs
- *       once with each of them failing.
- *   <li>A {@link Profiling} has found the moments at which to preempt a racing call. Each is given as a <em>delay</em>,
- *       a number of instructions from the start of the call. The race joins the {@link #races}. The caller then chooses
- *       delays for it, and passes them to {@link #addSchedules}. A <em>schedule</em> is one run with one delay.
- *   <li>A {@link Schedules} job has run a program with several delays, or just once as it is. Some of those runs are
- *       then checked for leaks.
+ *   <li>For {@code fail-nth=*}, an {@link InjectionCount} counts the allocations of the call that can be made to fail.
+ *       The case then runs once with each of them failing.
+ *   <li>For {@code delay=*}, a {@link Profiling} finds after how many instructions it is worth preempting the racing
+ *       call. {@link SweepPhases} reads that from {@link #races}, and passes its choice to {@link #addSchedules}.
  * </ul>
+ *
+ * <p>Some of the runs are then repeated, to check them for leaks of kernel memory.
  */
 final class LitmusSource implements Source {
     private final LitmusResults results;
@@ -74,8 +74,8 @@ final class LitmusSource implements Source {
             learnInjections(testCase, count, result);
         } else if (job instanceof Profiling profiling) {
             learnPreemptionPoints(testCase, profiling.variant(), result);
-        } else if (job instanceof Schedules runs) {
-            learnOutcomes(testCase, runs, result);
+        } else if (job instanceof Schedules schedules) {
+            learnOutcomes(testCase, schedules, result);
         } else {
             // The job was a leak check.
             results.addJob(testCase, result);
@@ -84,29 +84,31 @@ final class LitmusSource implements Source {
     }
 
     /**
-     * Plans the case with fail-nth=1, 2, and so on, up to the number of failures that the job has counted. One further
-     * run has the next higher number, so that nothing fails in it.
+     * Plans the runs for {@code fail-nth=*}. If the job has counted 3 allocations, the case runs with fail-nth=1, 2 and
+     * 3, and also with 4, where nothing fails.
      */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         queue.finishPreparation();
-        // This job is not a run of the test, so only its coverage is kept. Later jobs run the same code, but may not
-        // report it: when a Journal saves the results, only the first job that runs an instruction reports it.
+        // This job is not a run of the test, so its counters are dropped. But its coverage must be kept: a campaign's
+        // Journal strips from each result the code that earlier results had, so the later runs may not report it again.
         results.coverage().or(result.coverage());
-        long injected = result.statistics().get(Counter.INJECTED);
-        if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
+        long allocations = result.statistics().get(Counter.INJECTED);
+        boolean countingWasCutShort = result.statistics().sum(CounterGroup.NO_OUTCOME) > 0;
+        if (countingWasCutShort) {
             notes.add("fail-nth=* ended where the call did not return");
         }
-        if (injected == Arg.FAIL_NTH.max()) {
+        if (allocations == Arg.FAIL_NTH.max()) {
             notes.add("left out: fail-nth above " + Arg.FAIL_NTH.max());
         }
-        for (int nth = 1; nth <= Math.min(injected + 1, Arg.FAIL_NTH.max()); nth++) {
+        long lastNth = Math.min(allocations + 1, Arg.FAIL_NTH.max());
+        for (int nth = 1; nth <= lastNth; nth++) {
             planner.addProgram(testCase, job.programFailingAt(nth));
         }
     }
 
     /**
-     * Takes the result of a {@link Profiling}, and adds the variant to the {@link #races}. If the call did not return,
-     * no delays are known, so a single run is planned instead.
+     * Takes the result of a {@link Profiling}, and adds the race to {@link #races}. The result has one set of
+     * preemption points, or none if the call did not return. Without points, a single run is planned instead.
      */
     private void learnPreemptionPoints(Litmus.Case testCase, Variant variant, JobResult result) {
         queue.finishPreparation();
@@ -120,17 +122,17 @@ final class LitmusSource implements Source {
     }
 
     /**
-     * Records the results of runs. Plans a check for leaks of kernel memory for each single run that has passed, and
-     * for each schedule that has observed new values or run new kernel code.
+     * Records the results of runs, and plans the checks for leaks. A race runs with very many delays, so its runs are
+     * checked only if they have observed new values or run new kernel code. A single run is checked if it has passed.
      */
     private void learnOutcomes(Litmus.Case testCase, Schedules job, JobResult result) {
         results.addJob(testCase, result);
-        for (JobResult.Answered runs : result.answers()) {
-            boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runs);
-            // A job without delays is a single run. count() counts only runs that have neither failed nor ended early.
-            boolean isPassedSingleRun = job.delays().isEmpty() && runs.count() > 0;
-            if (checksLeaks && (showsSomethingNew || isPassedSingleRun)) {
-                queue.addLeakCheck(testCase, runs.program());
+        boolean isSingleRun = job.delays().isEmpty();
+        for (JobResult.Answered runsWithSameOutcome : result.answers()) {
+            boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runsWithSameOutcome);
+            boolean hasPassed = runsWithSameOutcome.count() > 0;
+            if (checksLeaks && (showsSomethingNew || (isSingleRun && hasPassed))) {
+                queue.addLeakCheck(testCase, runsWithSameOutcome.program());
             }
         }
     }

@@ -30,6 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Arg#VIEW} of that call says what it reads, such as the system's counters or the state of each page.
  */
 final class Measurement {
+    /** The view that reports every page of a range. The default view reports only three of them. */
+    private static final String VIEW_OF_EACH_PAGE = "each";
+
     private final Worker worker;
     private final Program program;
     private final Trace trace;
@@ -77,7 +80,8 @@ final class Measurement {
      */
     private String countCopiedPages(int call) {
         Call measured = program.calls().get(call - 1);
-        Call observe = AddressSpace.on(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"), measured.range());
+        Call observeEachPage = Call.of(CallType.OBSERVE).with(Arg.VIEW, VIEW_OF_EACH_PAGE);
+        Call observe = AddressSpace.on(observeEachPage, measured.range());
         List<ObservedPage> before = pagesAfter(call - 1, observe);
         List<ObservedPage> after = pagesAfter(call, observe);
         if (before.isEmpty() || before.size() != after.size()) {
@@ -99,16 +103,21 @@ final class Measurement {
         return Integer.toString(copies);
     }
 
-    /** Returns the pages that {@code observe} sees after the first {@code calls} calls of the program. */
-    private List<ObservedPage> pagesAfter(int calls, Call observe) {
-        Program reading = program.firstCalls(calls).followedBy(List.of(observe));
-        int observeNumber = calls + 1;
+    /** Returns the pages that {@code observe} sees after a call, or before the first call if the number is 0. */
+    private List<ObservedPage> pagesAfter(int call, Call observe) {
+        Program reading = readingAfter(call, observe);
+        int observeNumber = call + 1;
         return ObservedPage.of(reading, run(reading), observeNumber);
+    }
+
+    /** Returns the program up to and including a call, followed by {@code observe}. */
+    private Program readingAfter(int call, Call observe) {
+        return program.firstCalls(call).followedBy(List.of(observe));
     }
 
     private Trace run(Program reading) {
         Outcome outcome = worker.tested().runner().run(reading);
-        worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
+        worker.reportFailuresOf(outcome);
         return outcome.trace();
     }
 
@@ -132,20 +141,23 @@ final class Measurement {
         for (int i = 0; i < Memory.PROCESSES; i++) {
             int process = (caller + i) % Memory.PROCESSES;
             Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, process);
-            Program reading = program.firstCalls(call).followedBy(List.of(observe));
-            // A call by a dead process is undefined, so the process is alive if no call has to be dropped.
-            boolean hasOnlyDefinedCalls = reading.equals(reading.withoutUndefinedCalls());
-            if (hasOnlyDefinedCalls) {
+            if (hasOnlyPossibleCalls(readingAfter(call, observe))) {
                 return observe;
             }
         }
         return null;
     }
 
-    /** Returns the counters that {@code observe} reads after the first {@code calls} calls of the program. */
-    private Map<String, Long> readAfter(int calls, Call observe) {
+    /** Whether the specification defines each call of a program. A call by a process that has exited is undefined. */
+    private static boolean hasOnlyPossibleCalls(Program reading) {
+        return reading.equals(reading.withoutUndefinedCalls());
+    }
+
+    /** Returns the counters that {@code observe} reads after a call, or before the first call if the number is 0. */
+    private Map<String, Long> readAfter(int call, Call observe) {
+        int observeNumber = call + 1;
         return readings.computeIfAbsent(
-                program.firstCalls(calls).followedBy(List.of(observe)),
-                reading -> ObservedCounters.parse(run(reading).observedText(calls + 1)));
+                readingAfter(call, observe),
+                reading -> ObservedCounters.parse(run(reading).observedText(observeNumber)));
     }
 }

@@ -27,7 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the moments at which the call accesses shared kernel memory or drops a lock. The call runs twice, without a race:
  *
  * <ol>
- *   <li>The <em>real</em> run uses the same VM as the test. It gives the call's length and the times of its unlocks.
+ *   <li>The <em>real</em> run uses the same VM as the test. It gives the call's length and its <em>landmarks</em>: the
+ *       moments at which it drops a lock or runs patched code ({@link Profile#points}).
  *   <li>The <em>recorded</em> run uses a VM with one CPU that records the accesses to shared kernel memory. Its timing
  *       differs a little, so the times of the accesses are converted to those of the real run.
  * </ol>
@@ -69,14 +70,15 @@ public final class PreemptionPointFinder {
         if (realRun == null) {
             return null;
         }
-        int latency = kernel.measureInterruptLatency(Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+        // The latency is measured with a program of its own, which takes only these settings from the test.
+        Call latencySettings = Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
+        int latency = kernel.measureInterruptLatency(latencySettings);
 
         Program prefixOnOneCpu = new Program(setup.with(Arg.CPUS, 1), earlier);
         // If no recorded run is possible, the real run stands in for it.
         Profile recordedRun = Objects.requireNonNullElse(recordRun(runner.image(), prefixOnOneCpu, call), realRun);
 
-        // has() means that a setting is not at its default, which here is one CPU.
-        boolean hasTwoCpus = setup.has(Arg.CPUS);
+        boolean hasTwoCpus = setup.get(Arg.CPUS) > 1;
         return new PreemptionPointFinder(realRun, recordedRun, latency, hasTwoCpus).pointsOf(call);
     }
 
@@ -92,46 +94,52 @@ public final class PreemptionPointFinder {
     }
 
     private PreemptionPoints pointsOf(Call call) {
-        NavigableMap<Integer, List<Integer>> accesses = accessesByDelay();
-        List<Trace.Point> unlockPoints = realRun.points();
-        // A load or store that does not enter the kernel has no unlocks, and no accesses that could be missing.
-        boolean staysOutsideKernel = call.type().isMemoryAccess() && unlockPoints.isEmpty();
+        List<Trace.Point> landmarks = realRun.points();
+        // A load or store that does not enter the kernel has no landmarks, and no accesses that could be missing.
+        boolean staysOutsideKernel = call.type().isMemoryAccess() && landmarks.isEmpty();
         boolean hasAllAccesses = recordedRun.footprint().complete() || staysOutsideKernel;
-        boolean accessesSuffice = hasAllAccesses && !hasTwoCpus;
-        List<Integer> unlocks = accessesSuffice
-                ? List.of()
-                : unlockPoints.stream().map(point -> delayFor(timeOf(point))).toList();
-        int end = delayFor(realRun.length() + Math.abs(interruptLatency));
-        return new PreemptionPoints(accesses, unlocks, end, hasAllAccesses);
+        // The landmarks are a fallback. The accesses were recorded on one CPU, and may be incomplete.
+        boolean needsLandmarks = hasTwoCpus || !hasAllAccesses;
+        List<Integer> landmarkDelays = needsLandmarks
+                ? landmarks.stream().map(point -> delayFor(timeOf(point))).toList()
+                : List.of();
+        return new PreemptionPoints(accessesByDelay(), landmarkDelays, delayAfterReturn(), hasAllAccesses);
+    }
+
+    /** A delay by which the call has returned. The measured latency may be negative, so the margin is its magnitude. */
+    private int delayAfterReturn() {
+        int margin = Math.abs(interruptLatency);
+        return delayFor(realRun.length() + margin);
     }
 
     /**
-     * Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so all accesses in the section
-     * get the delay of its first access.
+     * Returns for each delay the numbers of the kernel instructions that access shared memory at that moment. One CPU
+     * cannot preempt an atomic section, so all accesses in the section get the delay of its first access.
      */
     private NavigableMap<Integer, List<Integer>> accessesByDelay() {
         NavigableMap<Integer, Integer> lagByTime = lagOfRealRun();
         Map<Integer, Integer> delayBySection = new HashMap<>();
         NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
         for (Footprint.Touch access : recordedRun.footprint().touches()) {
-            // This is null if the time of the access is unknown, which is recorded as -1.
             Map.Entry<Integer, Integer> lag = lagByTime.floorEntry(access.time());
-            if (lag != null) {
-                int exact = delayFor(access.time() + lag.getValue());
-                int delay = hasTwoCpus ? exact : delayBySection.computeIfAbsent(access.section(), absent -> exact);
-                accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(access.instruction());
+            if (lag == null) {
+                // The time of this access is unknown. It was recorded as -1, and the map begins at 0.
+                continue;
             }
+            int realTime = access.time() + lag.getValue();
+            int ownDelay = delayFor(realTime);
+            int delay = hasTwoCpus ? ownDelay : delayBySection.computeIfAbsent(access.section(), absent -> ownDelay);
+            accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(access.instruction());
         }
         return accesses;
     }
 
     /**
-     * Measures by how many instructions the real run lags behind the recorded run. For example, an unlock at time 500
+     * Measures by how many instructions the real run lags behind the recorded run. For example, a landmark at time 500
      * of the recorded run and 530 of the real run gives the entry {@code 500=30}. That lag holds until the next entry.
      *
-     * <p>To recognise an unlock in the other run, the kernel stacks are compared ({@link Trace.Point#context}). The
-     * n-th unlock with some stack in one run is matched with the n-th unlock with that stack in the other. The moments
-     * at which patched code ran are matched in the same way.
+     * <p>A landmark is recognised by its kernel stack ({@link Trace.Point#context}): the n-th landmark with some stack
+     * in one run is matched with the n-th landmark with that stack in the other.
      */
     private NavigableMap<Integer, Integer> lagOfRealRun() {
         Map<Integer, Deque<Integer>> realTimesByStack = new HashMap<>();
@@ -152,7 +160,7 @@ public final class PreemptionPointFinder {
         return lagByTime;
     }
 
-    /** When a point was reached. Despite its name, the point's {@code delay} is not yet corrected for the latency. */
+    /** When a landmark was reached. {@link Trace.Point} calls this a delay, but it is not corrected for the latency. */
     private static int timeOf(Trace.Point point) {
         return point.delay();
     }

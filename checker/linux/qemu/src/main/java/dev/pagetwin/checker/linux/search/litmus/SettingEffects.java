@@ -34,6 +34,12 @@ final class SettingEffects {
     /** The calls that allocate the file's pages without a page fault. */
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
 
+    /** The settings of the program's file: where it is stored, at which offset its pages lie, and if it is sealed. */
+    private static final List<Arg> FILE_SETTINGS = List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED);
+
+    /** The settings of userfaultfd: how a thread answers a fault, and which write-protect features are on. */
+    private static final List<Arg> USERFAULTFD_SETTINGS = List.of(Arg.HANDLER, Arg.TRACKING);
+
     /** The settings whose effect only the kernel's event counters can show. */
     private static final List<Arg> JUDGED_BY_COUNTERS =
             List.of(Arg.ORDER, Arg.ZSWAP, Arg.MGLRU, Arg.READAHEAD, Arg.LIMIT, Arg.SLOW_IO, Arg.IO_ERRORS);
@@ -73,7 +79,9 @@ final class SettingEffects {
             if (setup.has(Arg.ORDER)) {
                 int ptesPerTable = runner.vm().pageSize() / Long.BYTES;
                 int pmdOrder = Integer.numberOfTrailingZeros(ptesPerTable);
-                checkFolios(events, pmdOrder);
+                if (countsAllEnabledOrders(events, pmdOrder)) {
+                    checkFolios(events, pmdOrder);
+                }
             }
         }
         return reasonsBySetting;
@@ -81,15 +89,16 @@ final class SettingEffects {
 
     /** Checks the settings that have an effect only with certain calls or other settings. */
     private void checkCalls() {
-        for (Arg setting : List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED)) {
+        for (Arg setting : FILE_SETTINGS) {
             markIneffectiveUnless(
                     setting,
                     () -> program.calls().stream().anyMatch(SettingEffects::usesFile),
                     "no call uses the file");
         }
-        for (Arg setting : List.of(Arg.HANDLER, Arg.TRACKING)) {
+        for (Arg setting : USERFAULTFD_SETTINGS) {
             markIneffectiveUnless(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
         }
+        // A second CPU also matters to across=, which can move a thread to another CPU.
         markIneffectiveUnless(Arg.CPUS, () -> program.uses(Arg.RACE) || program.uses(Arg.ACROSS), "no call has race=");
         markIneffectiveUnless(Arg.IO_ERRORS, () -> program.uses(Arg.FAIL_NTH), "no call has fail-nth=");
         markIneffectiveUnless(Arg.POOL, () -> setup.has(Arg.HUGETLB), "it needs hugetlb=");
@@ -139,19 +148,23 @@ final class SettingEffects {
         return events.inVmstat("zswpout") ? ", since zswap kept the pages" : "";
     }
 
+    /**
+     * Whether the kernel counts the folios of all orders that the setup enables. Folios smaller than a PMD need the
+     * per-order counter {@code shmem_alloc}, which exists only since Linux 6.11.
+     */
+    private boolean countsAllEnabledOrders(EventCounts events, int pmdOrder) {
+        int order = setup.get(Arg.ORDER);
+        boolean hasShmemCounter = events.counts(order, "shmem_alloc");
+        boolean enablesOnlyPmdOrder = order >= pmdOrder && !setup.has(Arg.SMALLER);
+        return hasShmemCounter || enablesOnlyPmdOrder;
+    }
+
     /** Checks that the kernel has allocated folios of the orders that the setup enables. */
     private void checkFolios(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
         IntPredicate wasAllocated = folioOrder -> hasAllocatedFolio(events, folioOrder, pmdOrder);
         // The setting SMALLER also enables the orders below the given order.
         BooleanSupplier smallerWasAllocated = () -> IntStream.range(1, order).anyMatch(wasAllocated);
-        // Folios smaller than a PMD show only in per-order counters. The counter shmem_alloc exists only since Linux
-        // 6.11, so on older kernels such folios cannot be judged.
-        boolean hasShmemCounter = events.counts(order, "shmem_alloc");
-        boolean enablesOrderBelowPmd = order < pmdOrder || setup.has(Arg.SMALLER);
-        if (enablesOrderBelowPmd && !hasShmemCounter) {
-            return;
-        }
         // If a test fills a shmem file, its author expects the large folios in that file.
         boolean fillsShmemFile = !setup.has(Arg.FILE) && hasCallOf(FILLING_THE_FILE);
         if (order < pmdOrder && fillsShmemFile) {

@@ -30,7 +30,6 @@ import java.util.stream.Collectors;
  * <p>A litmus test has several <em>cases</em>, each a short program. The <em>outcome</em> of a run, a
  * {@link RunOutcome}, is the values that the test asks to see. A case may have a race, in which one call is preempted
  * after some number of instructions, the <em>delay</em>. With {@code delay=*}, the case runs with many different
- * after some number of instructions, the <em>delay</em>. With {@code delay=*}, the case runs with many different
  * delays: it sweeps through them, which gives this class its name. {@link SweepPhases} chooses and makes the runs.
  *
  * <p>To compare two kernels, a caller creates a sweep for each, calls {@link #run} on both, and then calls:
@@ -113,19 +112,19 @@ public final class Sweep implements Column {
      */
     public void lookForOutcomesOf(Sweep other) {
         for (SweptRace race : phases.races()) {
-            // For each outcome that the other kernel has had, the first run that had it.
-            Map<RunOutcome, CaseRuns.Tally> theirRuns =
+            Map<RunOutcome, CaseRuns.Tally> theirTallies =
                     other.runsOf(race.testCase()).tallies();
-            theirRuns.forEach((outcome, theirRun) -> lookForOutcome(race, outcome, theirRun));
+            theirTallies.forEach((outcome, theirTally) -> lookForOutcome(race, outcome, theirTally));
         }
     }
 
-    private void lookForOutcome(SweptRace race, RunOutcome outcome, CaseRuns.Tally theirRun) {
+    /** {@code theirTally} sums up the other kernel's runs with this outcome, and has the delay of the first of them. */
+    private void lookForOutcome(SweptRace race, RunOutcome outcome, CaseRuns.Tally theirTally) {
         // A case runs in several variants, which differ in the preempted call and the number of CPUs. A delay applies
         // only to its own variant.
-        boolean isFromSameVariant = theirRun.variant().equals(race.variant());
+        boolean isFromSameVariant = theirTally.variant().equals(race.variant());
         if (isFromSameVariant && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
-            phases.runDelaysAround(race, theirRun.delay());
+            phases.runDelaysAround(race, theirTally.delay());
         }
     }
 
@@ -157,6 +156,7 @@ public final class Sweep implements Column {
         if (!comparable || Set.copyOf(ownOutcomes).equals(Set.copyOf(baseOutcomes))) {
             return false;
         }
+        // This work is not counted, so the progress display gets only a label.
         listener.at("confirming differences", /* steps= */ 0, /* max= */ 0);
         return new UnsteadyFacts(testCase, runner, base.runner).isOnlyNoise(ownOutcomes, baseOutcomes, listener);
     }
@@ -185,14 +185,15 @@ public final class Sweep implements Column {
      */
     @Override
     public String describeRun(Litmus.Case testCase, RunOutcome outcome) {
-        CaseRuns.Tally first = runsOf(testCase).tallies().get(outcome);
-        if (first == null) {
+        CaseRuns.Tally tally = runsOf(testCase).tallies().get(outcome);
+        if (tally == null) {
             return "";
         }
-        // The program that ran may have added or reordered calls. callNumbers() gives the position of each of the
-        // case's calls in that program, counted from 1.
-        return first.variant().callNumbers().stream()
-                .map(number -> first.program().calls().get(number - 1))
+        // The run may have added or reordered calls. For example, the numbers [3, 2] mean that the case's two calls ran
+        // as the third and the second.
+        List<Call> callsOfFirstRun = tally.program().calls();
+        return tally.variant().callNumbers().stream()
+                .map(number -> callsOfFirstRun.get(number - 1))
                 .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))
                 .map(Call::toString)
                 .collect(Collectors.joining("; "));

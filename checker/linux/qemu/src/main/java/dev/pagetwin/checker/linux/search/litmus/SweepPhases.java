@@ -39,7 +39,7 @@ final class SweepPhases {
     private final LitmusSource source;
 
     /** The sentence of the report that says which delays were tried. Each finished phase replaces it. */
-    private String delaysDescription = "no sweep finished";
+    private String sentenceOnTriedDelays = "no sweep finished";
 
     /** How many likely delays the budget has left out. */
     private long delaysLeftOut;
@@ -68,15 +68,18 @@ final class SweepPhases {
 
     private void runCasesAndProfileRaces(List<Litmus.Case> cases) {
         cases.forEach(source::addCase);
-        // A case runs many times only if it tries all delays (delay=*) or fails each allocation in turn (fail-nth=*).
-        // If no case does, the total number of runs is known already.
-        boolean eachCaseRunsOnce = cases.stream()
-                .allMatch(testCase ->
-                        testCase.sweptDelayCall() == Program.NO_CALL && testCase.sweptFailureCall() == Program.NO_CALL);
-        if (eachCaseRunsOnce) {
+        boolean totalIsKnown = cases.stream().allMatch(SweepPhases::runsOnce);
+        if (totalIsKnown) {
             progress.setPlannedRuns(cases.size());
         }
         runJobs();
+    }
+
+    /** A case runs many times only if it tries all delays or fails each allocation in turn. */
+    private static boolean runsOnce(Litmus.Case testCase) {
+        boolean hasDelayStar = testCase.sweptDelayCall() != Program.NO_CALL;
+        boolean hasFailNthStar = testCase.sweptFailureCall() != Program.NO_CALL;
+        return !hasDelayStar && !hasFailNthStar;
     }
 
     /** Runs the second phase. Also tells the progress display how many runs all three phases will have made. */
@@ -93,7 +96,7 @@ final class SweepPhases {
         }
         boolean finished = runJobs();
         if (finished) {
-            delaysDescription = describeLikelyDelays();
+            sentenceOnTriedDelays = describeLikelyDelays();
         }
     }
 
@@ -101,7 +104,7 @@ final class SweepPhases {
         source.races().forEach(race -> source.addSchedules(race, race.otherDelays(exhaustive)));
         boolean finished = runJobs();
         if (finished) {
-            delaysDescription = describeAllDelays(exhaustive);
+            sentenceOnTriedDelays = describeAllDelays(exhaustive);
         }
     }
 
@@ -138,7 +141,7 @@ final class SweepPhases {
         }
     }
 
-    /** Returns the {@link #delaysDescription} after the second phase. */
+    /** Says which delays the second phase has tried. The report calls a run with one delay a "schedule". */
     private String describeLikelyDelays() {
         if (exceedsBudget()) {
             return "the budget left out " + Phrases.count(delaysLeftOut, "schedule") + " at shared accesses or unlocks";
@@ -155,12 +158,12 @@ final class SweepPhases {
                 : "swept only some shared accesses, since a call sleeps or makes too many";
     }
 
-    /** Returns the {@link #delaysDescription} after the third phase. */
+    /** Says which delays the second and third phases have tried. */
     private String describeAllDelays(boolean exhaustive) {
         if (exhaustive || source.races().stream().allMatch(SweptRace::sampleHasEveryInstruction)) {
             return "swept every instruction";
         }
-        // Add up how many instructions the racing calls take.
+        // The last delay of a race is about the length of its call, in instructions.
         long instructions =
                 source.races().stream().mapToLong(race -> race.points().end()).sum();
         return describeLikelyDelays() + "; sampled the " + Phrases.count(instructions, "instruction")
@@ -172,8 +175,9 @@ final class SweepPhases {
         return delaysLeftOut > 0;
     }
 
+    /** The sentence of the report that says which delays were tried. */
     String delaysDescription() {
-        return delaysDescription;
+        return sentenceOnTriedDelays;
     }
 
     /** The races with {@code delay=*}, once the first phase has run. */
