@@ -67,7 +67,7 @@ final class BlockSplitter {
         if (isHeader || unit.is(Kind.LABEL)) {
             nextGuard = unit.words();
             blockHasEnded = true;
-        } else if (unit.is(Kind.CLOSE, Kind.CONDITIONAL)) {
+        } else if (unit.is(Kind.CLOSE, Kind.IF_DIRECTIVE)) {
             blockHasEnded = true;
         }
         // A preprocessor line between an "if" and its body does not separate the two.

@@ -63,7 +63,7 @@ final class InvisibleChanges {
         // A unit is one parsed statement or directive. In a directive, word 0 is the "#" and word 1 is the keyword.
         return file.units().stream()
                 .filter(unit ->
-                        unit.is(Unit.Kind.CONDITIONAL) && unit.words().get(1).matches("(el)?if.*"))
+                        unit.is(Unit.Kind.IF_DIRECTIVE) && unit.words().get(1).matches("(el)?if.*"))
                 .map(unit -> "#" + String.join(" ", unit.words()).substring(1).strip())
                 .toList();
     }

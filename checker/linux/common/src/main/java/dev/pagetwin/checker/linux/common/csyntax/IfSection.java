@@ -57,7 +57,7 @@ public record IfSection(List<Arm> arms) {
         List<List<Unit>> sections = new ArrayList<>();
         Deque<List<Unit>> openSections = new ArrayDeque<>();
         for (Unit unit : file.units()) {
-            if (unit.kind() != Unit.Kind.CONDITIONAL) {
+            if (unit.kind() != Unit.Kind.IF_DIRECTIVE) {
                 continue;
             }
             // #if, #ifdef and #ifndef begin a section. So does a stray #else, #elif or #endif that has no #if.

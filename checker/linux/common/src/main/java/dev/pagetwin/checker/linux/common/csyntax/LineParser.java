@@ -16,7 +16,7 @@ final class LineParser {
         }
         // Matches if, ifdef, ifndef, elif, else and endif.
         boolean isConditional = word.matches("if.*|el.*|endif");
-        return Unit.of(isConditional ? Kind.CONDITIONAL : Kind.DECLARATION, /* name= */ "", /* depth= */ 0, line);
+        return Unit.of(isConditional ? Kind.IF_DIRECTIVE : Kind.DECLARATION, /* name= */ "", /* depth= */ 0, line);
     }
 
     /** Classifies a line of assembly. Each line of an assembler macro counts as a definition of that macro. */

@@ -39,7 +39,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         /** The definition of a macro, a variable, a type or an enumerator. */
         DEFINITION,
         /** {@code #if} and its relatives. */
-        CONDITIONAL,
+        IF_DIRECTIVE,
         /** A prototype, an include or the like. */
         DECLARATION
     }
@@ -96,7 +96,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
     /** Whether this unit has no code of its own, like a brace, a label, or a variable without a value. */
     public boolean isStructural() {
         boolean isElseOrDo = is(Kind.CONTROL) && words.size() == 1;
-        return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
+        return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.IF_DIRECTIVE, Kind.DECLARATION)
                 || isElseOrDo
                 || declaresVariableWithoutValue();
     }

@@ -53,7 +53,7 @@ final class BaseKernel {
         }
         // Reversing the series turns its deleted lines into added lines, which PatchCoverage can map to instructions.
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
-        BitSet deletedCode = reversed.addedInstructions();
+        BitSet deletedCode = reversed.instructionsOfAddedLines();
         deletedCode.or(reversed.changedBranches(
                 new SourceLookup(build, kernels.target().setup().toolchain())));
         VmConfig vm = session.vm(build).withChangedCode(deletedCode);

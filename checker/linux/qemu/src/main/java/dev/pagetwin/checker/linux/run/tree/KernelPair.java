@@ -77,7 +77,7 @@ record KernelPair(
 
     /** The guest of the patched kernel, set up to record which changed instructions and branches run. */
     private static VmConfig patchedVm(Session session, PatchCoverage coverage) {
-        BitSet changedCode = (BitSet) coverage.changedInstructions().clone();
+        BitSet changedCode = (BitSet) coverage.instructionsToAimAt().clone();
         changedCode.or(coverage.changedBranches(session.kernels().sourceLookup()));
         return session.vm(session.kernels().patched()).withChangedCode(changedCode);
     }

@@ -40,7 +40,7 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         // count as built, since it may have changed the code around it.
         boolean isNoChangedCodeBuilt = lines.hasNoRunnableLine()
                 && !lines.hasLineOptimisedAway()
-                && coverage.changedInstructions().isEmpty();
+                && coverage.instructionsToAimAt().isEmpty();
         boolean changesOnlyComments = !coverage.changesCode();
         if (changesOnlyComments) {
             return false;

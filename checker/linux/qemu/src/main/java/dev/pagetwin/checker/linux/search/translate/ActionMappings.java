@@ -51,7 +51,7 @@ record ActionMappings(Action action) {
     }
 
     /** Whether a page is mapped at an address after the action. */
-    boolean staysMapped(MmId mm, Va va) {
+    boolean isMappedAfterwards(MmId mm, Va va) {
         return action.after().mm(mm).page(va) != null;
     }
 

@@ -87,7 +87,7 @@ public final class Translator {
     static void addCalls(Script script, Action action, Capabilities kernel) throws Untranslatable {
         boolean addedDirectCall = new DirectCalls(script, action.before().bounds()).add(action.firstStep());
         if (!addedDirectCall) {
-            new Triggers(script, kernel, action).add();
+            new Triggers(script, kernel, action).provoke();
         }
     }
 

@@ -46,7 +46,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
      *
      * @throws Untranslatable if no system call starts it
      */
-    void add() throws Untranslatable {
+    void provoke() throws Untranslatable {
         Op op = action.firstStep();
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
             // No call forces these steps. The kernel may take them by itself, and the report says that they are not
@@ -212,7 +212,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             // INSPECT only looks at the range. It is the call after which the page tables are checked.
             script.add(script.callOn(CallType.INSPECT, range));
             boolean modelKeepsPages =
-                    action.isFinished() && mappings().staysMapped(MmId.of(range.mm()), Va.of(range.va()));
+                    action.isFinished() && mappings().isMappedAfterwards(MmId.of(range.mm()), Va.of(range.va()));
             if (!modelKeepsPages) {
                 script.expect(action, StepEffect.Kind.RECLAIMED);
             }
@@ -221,7 +221,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     /** Undoes the real reclaim where it may have taken more pages than the model's. */
     private void faultInPagesThatModelKeeps() throws Untranslatable {
-        List<Range> stillMappedInModel = mappings().rangesWhere(mappings()::staysMapped);
+        List<Range> stillMappedInModel = mappings().rangesWhere(mappings()::isMappedAfterwards);
         for (Range range : stillMappedInModel) {
             script.add(script.callOn(CallType.POPULATE_READ, range));
         }

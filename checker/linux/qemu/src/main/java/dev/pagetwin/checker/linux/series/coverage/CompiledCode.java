@@ -52,7 +52,7 @@ final class CompiledCode {
     }
 
     /** Returns an empty probe that carries the reason why the preprocessor has left out a line. */
-    Probe whyLeftOut(SourceFile file, int line) {
+    Probe probeOfLeftOutLine(SourceFile file, int line) {
         return conditionals(file).probeOfLeftOutLine(line);
     }
 

@@ -18,7 +18,7 @@ record DeletionSiteProbes(Probes probes, CompiledCode code, SourceFile file) {
     /** Returns the probe for code that was deleted just before a line. */
     Probe probeBefore(int line) {
         if (code.isLeftOut(file, line)) {
-            return code.whyLeftOut(file, line);
+            return code.probeOfLeftOutLine(file, line);
         }
         int[] laterUnits = file.unitIndexesOnLines(line, Integer.MAX_VALUE).toArray();
         for (int i : laterUnits) {

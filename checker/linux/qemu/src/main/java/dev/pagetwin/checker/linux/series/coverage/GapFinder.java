@@ -73,7 +73,7 @@ final class GapFinder {
      *   <li>a {@link Status#FOLDED} line, which the compiler has merged into nearby code.
      * </ul>
      */
-    boolean isBehindKnob(ChangedLine line) {
+    boolean onlySeemsToHaveRun(ChangedLine line) {
         if (line.ran()) {
             return shortCircuitByKnob(line).isPresent();
         }

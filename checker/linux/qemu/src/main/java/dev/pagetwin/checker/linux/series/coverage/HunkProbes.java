@@ -26,7 +26,7 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lin
         return new HunkProbes(file, hunk, List.of(), /* onlyDeletes= */ false);
     }
 
-    static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, ProbedLine around) {
+    static HunkProbes ofStandInLine(Series.FileChange file, Series.Hunk hunk, ProbedLine around) {
         return new HunkProbes(
                 file,
                 hunk,

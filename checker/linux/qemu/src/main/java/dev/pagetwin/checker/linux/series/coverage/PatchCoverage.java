@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  *
  * <ol>
  *   <li>{@link #of} gives each changed line a {@link Probe}: the instructions whose execution shows that the line ran.
- *   <li>pagetwin searches for test programs that run those instructions; see {@link #changedInstructions}.
+ *   <li>pagetwin searches for test programs that run those instructions; see {@link #instructionsToAimAt}.
  *   <li>{@link #measure} takes the instructions that ran, and reports the status of each line. It also explains the
  *       lines that did not run, and exempts those that no test can reach.
  * </ol>
@@ -87,7 +87,7 @@ public final class PatchCoverage {
             changesCode |= source.changesCode();
             hunks.addAll(source.hunks());
         } else {
-            BuildFileHunks otherFile = new BuildFileHunks(change, compiledCode);
+            OtherFileHunks otherFile = new OtherFileHunks(change, compiledCode);
             changesCode |= otherFile.changesCode();
             hunks.addAll(otherFile.hunks());
         }
@@ -126,7 +126,7 @@ public final class PatchCoverage {
      * Returns the instructions that the test programs should try to reach. Changes to a Makefile are left out, since
      * their probes are whole files.
      */
-    public BitSet changedInstructions() {
+    public BitSet instructionsToAimAt() {
         BitSet changedCode = new BitSet();
         for (HunkProbes hunk : hunks) {
             if (hunk.isInCOrAssembly()) {
@@ -153,7 +153,7 @@ public final class PatchCoverage {
      * Returns the instructions of the added lines. A hunk that only deletes is measured by the code around it, and that
      * code is left out here.
      */
-    public BitSet addedInstructions() {
+    public BitSet instructionsOfAddedLines() {
         BitSet added = new BitSet();
         for (HunkProbes hunk : hunks) {
             if (hunk.addsCOrAssembly()) {
@@ -195,7 +195,7 @@ public final class PatchCoverage {
         for (HunkCoverage hunk : measureLinesOnly(executed).hunks()) {
             // In "knob && f()", f() shares the instructions of the condition, and so seems to have run even if the knob
             // is off. So a line that depends on an unset knob is marked as not run.
-            HunkCoverage corrected = hunk.mapLines(line -> gapFinder.isBehindKnob(line) ? line.neverRan() : line);
+            HunkCoverage corrected = hunk.mapLines(line -> gapFinder.onlySeemsToHaveRun(line) ? line.neverRan() : line);
             measured.add(corrected.mapLines(exemptions::exemptIfUnreachable));
         }
         return new CoverageReport(measured, gapFinder.gaps(measured), knobUse.newKnobs());

@@ -50,7 +50,7 @@ final class Probes {
         }
         // An #ifdef may leave out this line while the rest of its statement or initialiser is compiled.
         if (code.isLeftOut(file, line) && hasExecutableUnit) {
-            return code.whyLeftOut(file, line);
+            return code.probeOfLeftOutLine(file, line);
         }
         return Probe.union(countedUnitIndexes.stream().map(index -> probeOfUnit(file, index)));
     }
@@ -61,7 +61,7 @@ final class Probes {
      */
     Probe probeOfUnit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
-        if (unit.is(Kind.CONDITIONAL)) {
+        if (unit.is(Kind.IF_DIRECTIVE)) {
             return probeOfDirective(file, unit);
         }
         Probe ownInstructions = code.probeOfLines(file.path(), unit.first(), unit.last());
@@ -73,7 +73,7 @@ final class Probes {
             return Probe.NOTHING_TO_RUN;
         }
         if (code.isLeftOut(file, unit.first())) {
-            return code.whyLeftOut(file, unit.first());
+            return code.probeOfLeftOutLine(file, unit.first());
         }
         return standInFor(file, index);
     }

@@ -84,7 +84,7 @@ final class Reachability {
      */
     static boolean usesName(Unit unit, String name) {
         int position = unit.words().indexOf(name);
-        if (position < 0 || unit.name().equals(name) || unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL)) {
+        if (position < 0 || unit.name().equals(name) || unit.is(Unit.Kind.SIGNATURE, Unit.Kind.IF_DIRECTIVE)) {
             return false;
         }
         if (unit.is(Unit.Kind.DECLARATION)) {

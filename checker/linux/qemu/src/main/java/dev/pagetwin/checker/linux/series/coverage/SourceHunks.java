@@ -81,7 +81,7 @@ final class SourceHunks {
         Probe probe = fileIsBuilt ? deletions.probeOf(hunk) : Probe.FILE_NOT_BUILT;
         // The probe is chosen for the line after the deletion, but the report may name the line before it.
         ProbedLine standIn = probedLine(hunk.newFirst(), probe).reportedAt(deletions.reportedLine(hunk));
-        return HunkProbes.ofDeletion(change, hunk, standIn);
+        return HunkProbes.ofStandInLine(change, hunk, standIn);
     }
 
     /** Whether an added line has the same tokens as a line that the hunk deletes. */

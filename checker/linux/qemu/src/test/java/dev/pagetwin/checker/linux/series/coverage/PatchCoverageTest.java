@@ -209,10 +209,10 @@ class PatchCoverageTest {
     @Test
     void aHunkWithoutInstructionsDirectsTheSearchAtItsFunction() {
         PatchCoverage coverage = coverage("a.c", "51", "0");
-        assertThat(coverage.changedInstructions().cardinality()).isPositive();
-        assertThat(coverage.measure(coverage.changedInstructions()).hasNoRunnableLine())
+        assertThat(coverage.instructionsToAimAt().cardinality()).isPositive();
+        assertThat(coverage.measure(coverage.instructionsToAimAt()).hasNoRunnableLine())
                 .isTrue();
-        assertThat(coverage("off.c", "41", "0").changedInstructions().cardinality())
+        assertThat(coverage("off.c", "41", "0").instructionsToAimAt().cardinality())
                 .isZero();
     }
 
@@ -233,7 +233,7 @@ class PatchCoverageTest {
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
         assertThat(Json.of(report.json()).getAsJsonObject().get("linesRan").getAsInt())
                 .isEqualTo(1);
-        assertThat(coverage.measure(coverage.changedInstructions()).whereChangedCodeRan())
+        assertThat(coverage.measure(coverage.instructionsToAimAt()).whereChangedCodeRan())
                 .isEqualTo("b.S:3,6");
     }
 }

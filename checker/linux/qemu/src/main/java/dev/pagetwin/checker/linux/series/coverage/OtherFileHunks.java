@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  *   <li>Other files, such as Kconfig files, have no lines that count.
  * </ul>
  */
-final class BuildFileHunks {
+final class OtherFileHunks {
     private static final Pattern MAKEFILE = Pattern.compile("(.*/)?(Makefile|Kbuild)");
     private static final Pattern HAS_HASH_COMMENTS = Pattern.compile("(.*/)?(Makefile|Kbuild|Kconfig)[^/]*");
     private static final Pattern RUST_OR_DEVICE_TREE = Pattern.compile(".*\\.(rs|dts[io]?)");
@@ -32,7 +32,7 @@ final class BuildFileHunks {
     /** The same lines after the series. */
     private final List<String> after;
 
-    BuildFileHunks(Series.FileChange change, CompiledCode compiledCode) {
+    OtherFileHunks(Series.FileChange change, CompiledCode compiledCode) {
         this.change = change;
         this.compiledCode = compiledCode;
         this.before = withoutCommentsAndHelp(change.path(), change.before());
@@ -75,7 +75,7 @@ final class BuildFileHunks {
         // A diff gives 0 as the start if the hunk deletes the top of the file.
         int reportedLine = Math.max(1, hunk.newStart());
         ProbedLine notBuilt = new ProbedLine(reportedLine, Probe.FILE_NOT_BUILT, /* folded= */ false);
-        return HunkProbes.ofDeletion(change, hunk, notBuilt);
+        return HunkProbes.ofStandInLine(change, hunk, notBuilt);
     }
 
     /**
