@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -51,18 +52,22 @@ public record OrderingChange(String path, String primitive) {
             for (int i = 0; i < words.size(); i++) {
                 String word = words.get(i);
                 boolean isCalled = i + 1 < words.size() && words.get(i + 1).equals("(");
+                // An instruction is a bare name in an assembly file, or in a call such as dsb(ish). Only in inline
+                // assembly can it also be inside a string.
+                boolean mayHoldInstruction = Token.isName(word) || inlineAssembly;
                 if (isCalled && MACRO.matcher(word).matches()) {
                     primitives.add(word);
-                } else if (inlineAssembly || Token.isName(word)) {
-                    // Look for instructions. In inline assembly the word may be a string such as "dsb ish\nisb", so
-                    // first replace each escape by a space.
-                    INSTRUCTION
-                            .matcher(word.replaceAll("\\\\.", " "))
-                            .results()
-                            .forEach(match -> primitives.add(match.group()));
+                } else if (mayHoldInstruction) {
+                    primitives.addAll(instructionsIn(word));
                 }
             }
             return primitives;
+        }
+
+        /** Returns the ordering instructions in a word. The string {@code "dsb ish\nisb"} gives dsb and isb. */
+        private static List<String> instructionsIn(String word) {
+            String withoutEscapes = word.replaceAll("\\\\.", " ");
+            return INSTRUCTION.matcher(withoutEscapes).results().map(MatchResult::group).toList();
         }
     }
 
@@ -101,14 +106,17 @@ public record OrderingChange(String path, String primitive) {
         // its own, like a brace or a label.
         for (Unit unit : file.units()) {
             if (!unit.isStructural()) {
-                String name =
-                        file.functionAt(unit.first()).map(SourceFunction::name).orElse(unit.name());
                 statements
-                        .computeIfAbsent(name, unused -> new ArrayList<>())
+                        .computeIfAbsent(definitionName(file, unit), unused -> new ArrayList<>())
                         .add(new Statement(unit.words(), unit.depth()));
             }
         }
         return statements;
+    }
+
+    /** Returns the name of the function around a unit. Outside functions, returns the name that the unit defines. */
+    private static String definitionName(SourceFile file, Unit unit) {
+        return file.functionAt(unit.first()).map(SourceFunction::name).orElse(unit.name());
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.series.patch;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -73,8 +74,9 @@ record PatchFiles(Git git, Notes notes) {
                 ? filesListedIn(quilt)
                 : entries.stream().filter(PatchFiles::mayBePatch).toList();
         for (Path entry : entries) {
-            boolean isUsed = entry.equals(quilt) || files.stream().anyMatch(file -> file.startsWith(entry));
-            if (!isUsed) {
+            // A subdirectory is used if quilt lists a file below it.
+            boolean isOrHoldsPatch = files.stream().anyMatch(file -> file.startsWith(entry));
+            if (!isOrHoldsPatch && !entry.equals(quilt)) {
                 notes.add(Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : ""));
             }
         }
@@ -96,8 +98,8 @@ record PatchFiles(Git git, Notes notes) {
     private static List<Path> sortedEntries(Path directory) throws IOException {
         Comparator<Path> byPaddedName = Comparator.comparing(PatchFiles::nameWithPaddedNumbers);
         try (Stream<Path> entries = Files.list(directory)) {
-            // The first sort decides between names that are equal after padding, such as 01.patch and 1.patch.
-            return entries.sorted().sorted(byPaddedName).toList();
+            // Names such as 01.patch and 1.patch are equal after padding, so the plain name decides between them.
+            return entries.sorted(byPaddedName.thenComparing(Comparator.naturalOrder())).toList();
         }
     }
 
@@ -109,8 +111,8 @@ record PatchFiles(Git git, Notes notes) {
     /** Returns the files that a quilt series file lists, one on each line. Comments and the option -p1 are ignored. */
     private static List<Path> filesListedIn(Path quilt) throws IOException {
         List<Path> files = new ArrayList<>();
-        List<String> lines =
-                Git.decodeUtf8(Files.readString(quilt, ISO_8859_1)).lines().toList();
+        // Unlike Files.readString, this does not fail on bytes that are not UTF-8.
+        List<String> lines = new String(Files.readAllBytes(quilt), UTF_8).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             // Strip a comment from # to the end of the line, and then a trailing -p1.
             String name = lines.get(i).replaceFirst("(^|\\s)#.*", "").strip().replaceFirst("\\s+-p1$", "");

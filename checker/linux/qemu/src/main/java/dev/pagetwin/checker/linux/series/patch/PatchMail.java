@@ -42,28 +42,26 @@ record PatchMail(
     /** The start of an mbox, or of a mail's first header. */
     private static final Pattern MAIL_START = Pattern.compile("From |[\\w-]+: ");
 
+    /** Matches at the start of a text whose first line ends in CRLF. */
+    private static final Pattern FIRST_LINE_WITH_CRLF = Pattern.compile("[^\n]*\r\n");
+
     /** The part of a Date header such as {@code 5 Jan 2026 12:00:00 +0100}. */
     private static final Pattern DATE = Pattern.compile("\\d{1,2} \\w{3} \\d{4} [\\d:]{5,8}( [+-]\\d{4})?");
 
     /** The commit ID in a line such as {@code base-commit: 1a2b3c4}. */
     private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
 
-    /**
-     * Splits the contents of an mbox, a mail or a diff into mails, and decodes them.
-     *
-     * @param name the name of the input's file, for messages
-     */
-    static List<PatchMail> split(Git git, String name, String input) throws IOException {
+    /** Splits the contents of an mbox, a mail or a diff into mails, and decodes them. */
+    static List<PatchMail> split(Git git, String fileName, String input) throws IOException {
         // If the first line ends in CRLF, a mailer or an editor has converted all line ends, so convert them back.
         // Otherwise any CR belongs to a patched file, and must stay.
-        int firstNewline = input.indexOf('\n');
-        boolean hasCrlf = input.startsWith("\r", firstNewline - 1);
+        boolean hasCrlf = FIRST_LINE_WITH_CRLF.matcher(input).lookingAt();
         String text = hasCrlf ? input.replace("\r\n", "\n") : input;
         boolean isMail =
                 MAIL_START.matcher(text).lookingAt() && !header(text, "Subject").isEmpty();
         if (!isMail) {
             return List.of(new PatchMail(
-                    SubjectLine.untagged(name),
+                    SubjectLine.untagged(fileName),
                     /* id= */ "",
                     /* references= */ List.of(),
                     Instant.EPOCH,
@@ -74,38 +72,39 @@ record PatchMail(
         Path directory = Files.createTempDirectory(git.scratch(), "mails");
         // git writes each mail to a numbered file in the directory. With -b it also accepts a mail without a "From "
         // line.
-        git.output(name, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
+        git.output(fileName, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
         List<PatchMail> mails = new ArrayList<>();
         for (Path file : new TreeSet<>(Directories.filesBelow(directory))) {
-            mails.add(decode(git, name, Files.readString(file, ISO_8859_1), text));
+            mails.add(decode(git, fileName, Files.readString(file, ISO_8859_1), text));
         }
         return mails;
     }
 
     /**
      * Decodes one mail with {@code git mailinfo}. That command prints the mail's main headers. It writes the commit
-     * message to the file {@code message}, and the rest to the file {@code diff}.
+     * message to the file {@code message}, and the rest to the file {@code diff}. With {@code -k} it keeps the
+     * subject's prefix, such as {@code [PATCH v2 1/3]}.
      *
-     * @param name the input's name, for messages
-     * @param input the whole input, in which the diff's line number is looked up
+     * @param wholeFile the text of the file that holds this mail, in which the diff's line number is looked up
      */
-    private static PatchMail decode(Git git, String name, String mail, String input) throws IOException {
+    private static PatchMail decode(Git git, String fileName, String mail, String wholeFile) throws IOException {
         Subprocess.Result decoded = git.run(mail, "mailinfo", "-k", "--encoding=UTF-8", "message", "diff");
         // git fails on an unknown charset. That only affects the subject, so try again without converting it (-n).
-        String info =
-                decoded.succeeded() ? decoded.out() : git.output(name, mail, "mailinfo", "-k", "-n", "message", "diff");
-        String subject = header(Git.decodeUtf8(info), "Subject");
+        String headers = decoded.succeeded()
+                ? decoded.out()
+                : git.output(fileName, mail, "mailinfo", "-k", "-n", "message", "diff");
+        String subject = header(Git.decodeUtf8(headers), "Subject");
         String message = Files.readString(git.directory().resolve("message"), ISO_8859_1);
-        String diff = Files.readString(git.directory().resolve("diff"), ISO_8859_1);
-        String patch = patchText(message, diff);
+        String afterMessage = Files.readString(git.directory().resolve("diff"), ISO_8859_1);
+        String diff = diffIn(message, afterMessage);
         return new PatchMail(
-                subject.isEmpty() ? SubjectLine.untagged(name) : SubjectLine.of(subject),
+                subject.isEmpty() ? SubjectLine.untagged(fileName) : SubjectLine.of(subject),
                 firstMatch(ID, header(mail, "Message-ID")),
                 ancestorIds(mail),
                 date(header(mail, "Date")),
-                firstMatch(BASE_COMMIT, message + diff),
-                patch,
-                lineOf(patch, input));
+                firstMatch(BASE_COMMIT, message + afterMessage),
+                diff,
+                lineOf(diff, wholeFile));
     }
 
     private static List<String> ancestorIds(String mail) {
@@ -114,17 +113,20 @@ record PatchMail(
     }
 
     /** Returns the text to apply, given the two parts into which git has split a mail. */
-    private static String patchText(String message, String diff) {
+    private static String diffIn(String message, String afterMessage) {
         // git does not recognise an indented diff, and leaves it in the message. So if git found no diff, use the
         // message.
-        if (diff.isEmpty()) {
+        if (afterMessage.isEmpty()) {
             return message;
         }
-        // Without a "---" separator, git ends the message at the first intact file header. If the header of the first
-        // file is damaged, that file's hunks thus land in the message. Keep them, so that DiffParser sees them.
-        boolean messageHasPartOfDiff =
-                !diff.startsWith("---\n") && FILE_WITH_HUNK.matcher(message).find();
-        return messageHasPartOfDiff ? message + diff : diff;
+        // Usually a line "---" separates the message from the diff, so that git splits at the right place.
+        boolean hasSeparator = afterMessage.startsWith("---\n");
+        if (hasSeparator) {
+            return afterMessage;
+        }
+        // Without that line, git splits at the first intact file header. If the header of the first file is damaged,
+        // that file's hunks thus land in the message. Keep them, so that DiffParser sees them.
+        return FILE_WITH_HUNK.matcher(message).find() ? message + afterMessage : afterMessage;
     }
 
     /** Returns the number of the line at which {@code part} starts in {@code text}, from 1; or 0 if it is not there. */

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -25,12 +24,14 @@ final class ProseChecker {
     /** The header of a hunk in the format of {@code diff -c}, such as {@code *** 1,5 ****}. */
     static final String CONTEXT_HUNK = "\\*\\*\\* \\d+(,\\d+)? \\*\\*\\*\\*";
 
-    /**
-     * What is left of a damaged hunk header. The three alternatives match a header that has lost some marks
-     * ({@code @ -1,3 +1,4}), its end ({@code @@ -}) or its start ({@code 3 +1,4 @@}). The {@code @@} lines of a
-     * Coccinelle script have no numbers, and do not match.
-     */
-    private static final Pattern HUNK_REMAINS = Pattern.compile("@+ *[-+]?\\d+[, ].*\\d|@@+ *-|[-+\\d, ]*\\d @@");
+    // What may be left of the hunk header "@@ -1,3 +1,4 @@". The "@@" lines of a Coccinelle script have no numbers, and
+    // do not match.
+    /** For example {@code @ -1,3 +1,4}. */
+    private static final Pattern HUNK_HEADER_WITHOUT_MARKS = Pattern.compile("@+ *[-+]?\\d+[, ].*\\d");
+    /** For example {@code @@ -}. */
+    private static final Pattern HUNK_HEADER_WITHOUT_END = Pattern.compile("@@+ *-");
+    /** For example {@code 3 +1,4 @@}. */
+    private static final Pattern HUNK_HEADER_WITHOUT_START = Pattern.compile("[-+\\d, ]*\\d @@");
 
     /** Any line that names the file of a diff. */
     private static final Pattern FILE_HEADER = Pattern.compile("Index: |diff |--- |\\+\\+\\+ ");
@@ -44,11 +45,8 @@ final class ProseChecker {
     /** Prose that starts with a plus or minus: an item of a list, or a signature such as {@code -Andrew}. */
     private static final Pattern BULLET_OR_NAME = Pattern.compile("[-+] \\w|-\\p{Alpha}+\\s*$");
 
-    /**
-     * A line of a diffstat, such as {@code mm/swap.c | 3 ++-}. Group 1 is the path. A shortened or renamed path does
-     * not match.
-     */
-    private static final Pattern DIFFSTAT = Pattern.compile(" (\\w[\\w./-]*) +\\| +\\d+ [-+]+\\s*$");
+    /** A line of a diffstat, such as {@code mm/swap.c | 3 ++-}. A shortened or renamed path does not match. */
+    private static final Pattern DIFFSTAT = Pattern.compile(" \\w[\\w./-]* +\\| +\\d+ [-+]+\\s*$");
 
     /**
      * A line with a leading plus or minus, other than a {@code ---} header. The flag (?s) lets a dot match the newline.
@@ -58,14 +56,14 @@ final class ProseChecker {
     /** An indented line that is not blank, as the context lines of a hunk are. */
     private static final String CONTEXT_LINE = "(?s)[ \t]+\\S.*";
 
-    /** Where a line of prose stands, which decides what a leading plus or minus means. */
+    /** Where a line stands. The closer it is to a hunk, the more likely it is a piece of that hunk. */
     private enum Place {
         /** In a commit message or a signature, which may hold anything. */
         MESSAGE,
         /** After a hunk, with no empty line in between. */
-        NEXT_TO_HUNK,
+        DIRECTLY_AFTER_HUNK,
         /** After a hunk and an empty line, where a mail's text may go on. */
-        BELOW_HUNK
+        AFTER_HUNK_AND_GAP
     }
 
     private final PatchLines lines;
@@ -92,13 +90,10 @@ final class ProseChecker {
         refuseOtherFormats();
         refuseDamagedHeaders();
         rememberDiffstatPath();
-        if (isEndOfDiff()) {
-            place = Place.MESSAGE;
-        } else if (place == Place.NEXT_TO_HUNK && isEmptyLine()) {
-            place = Place.BELOW_HUNK;
-        } else if (place != Place.MESSAGE && lines.current().matches(ADDED_OR_DELETED_LINE)) {
+        updatePlace();
+        if (place != Place.MESSAGE && lines.current().matches(ADDED_OR_DELETED_LINE)) {
             checkPlusOrMinusOutsideHunk();
-        } else if (isIndentedHunkHeader() || namesFileOnOneSideOnly()) {
+        } else if (isIndentedHunkHeader() || isOnlyInNotice()) {
             possiblyLostChanges.add(lines.current().strip());
         }
         hasSeenBinaryPatch |= lines.current().startsWith("GIT binary patch");
@@ -106,9 +101,17 @@ final class ProseChecker {
     }
 
     private void rememberDiffstatPath() {
-        Matcher diffstat = DIFFSTAT.matcher(lines.current());
-        if (diffstat.lookingAt()) {
-            diffstatPaths.add(String.valueOf(diffstat.group(1)));
+        if (lines.currentStartsWith(DIFFSTAT)) {
+            String line = lines.current();
+            diffstatPaths.add(line.substring(0, line.indexOf('|')).strip());
+        }
+    }
+
+    private void updatePlace() {
+        if (isEndOfDiff()) {
+            place = Place.MESSAGE;
+        } else if (place == Place.DIRECTLY_AFTER_HUNK && isEmptyLine()) {
+            place = Place.AFTER_HUNK_AND_GAP;
         }
     }
 
@@ -127,8 +130,8 @@ final class ProseChecker {
         return lines.current().strip().startsWith("@@ -");
     }
 
-    /** Whether {@code diff -r} says here that only one of its two trees has a file. */
-    private boolean namesFileOnOneSideOnly() {
+    /** For an added or deleted file, {@code diff -r} prints no diff, but a notice such as "Only in mm: new.c". */
+    private boolean isOnlyInNotice() {
         return lines.current().strip().matches("Only in \\S+: \\S+");
     }
 
@@ -139,10 +142,11 @@ final class ProseChecker {
         boolean edScript = lines.currentStartsWith(ED_COMMAND)
                 && FILE_HEADER.matcher(lines.previous()).lookingAt();
         if (edScript || text.matches(CONTEXT_HUNK)) {
-            throw lines.unexpected(/* expected= */ "a hunk in the format of diff -u");
+            throw lines.unexpected("a hunk in the format of diff -u");
         }
         if (text.matches("Binary files .* differ")) {
-            throw lines.unexpected(/* expected= */ "their contents, as git diff --binary writes them");
+            // The error reads: found 'Binary files a and b differ', expected their contents, ...
+            throw lines.unexpected("their contents, as git diff --binary writes them");
         }
     }
 
@@ -151,51 +155,64 @@ final class ProseChecker {
         if (lines.currentStartsWith(DiffParser.HUNK_HEADER)) {
             // DiffParser consumes every hunk that follows a file header or another hunk. This hunk was left over, so it
             // follows neither.
-            throw lines.unexpected(/* expected= */ "a file header or the last line of a hunk before it");
+            throw lines.unexpected("a file header or the last line of a hunk before it");
         }
-        // HUNK_REMAINS is refused anywhere. After a hunk damage is more likely, so "@@" is suspicious there too.
-        String text = lines.current().strip();
-        boolean isDamagedHunkHeader = lines.currentStartsWith(HUNK_REMAINS)
-                || (place == Place.NEXT_TO_HUNK && text.contains("@@"))
-                || (place == Place.BELOW_HUNK && text.startsWith("@@ -"));
-        if (isDamagedHunkHeader) {
-            throw lines.unexpected(/* expected= */ "a hunk header such as @@ -1,3 +1,4 @@");
+        if (isDamagedHunkHeader()) {
+            throw lines.unexpected("a hunk header such as @@ -1,3 +1,4 @@");
         }
         if (place != Place.MESSAGE
                 && lines.current().startsWith("--- a/")
                 && !lines.next().startsWith("+++ ")) {
             // Point the message at the line that should have been the +++ line.
             lines.advance();
-            throw lines.unexpected(/* expected= */ "the +++ line of a file header");
+            throw lines.unexpected("the +++ line of a file header");
         }
     }
 
-    /**
-     * Handles a line with a leading plus or minus that comes after a hunk. The patch is refused if the line is
-     * evidently code, or if no empty line separates it from the hunk. A line that is evidently prose is ignored. Any
-     * other line is a possibly lost change.
-     */
-    private void checkPlusOrMinusOutsideHunk() {
-        boolean isBulletOrName = lines.currentStartsWith(BULLET_OR_NAME);
-        // In a hunk, a deleted line is often followed by the added line that replaces it.
-        boolean startsReplacement =
-                lines.current().startsWith("-") && lines.next().startsWith("+");
-        boolean followsContext = lines.previous().matches(CONTEXT_LINE);
-        // Kernel code has a tab directly after the plus or minus.
-        boolean isIndentedByTab = lines.current().startsWith("\t", 1);
-        boolean looksLikeCode = isIndentedByTab || (!isBulletOrName && (followsContext || startsReplacement));
-        if (place == Place.NEXT_TO_HUNK || looksLikeCode) {
-            throw lines.unexpected(
-                    "no change outside a hunk; the hunk header above is damaged, or counts too few lines");
+    private boolean isDamagedHunkHeader() {
+        if (lines.currentStartsWith(HUNK_HEADER_WITHOUT_MARKS)
+                || lines.currentStartsWith(HUNK_HEADER_WITHOUT_END)
+                || lines.currentStartsWith(HUNK_HEADER_WITHOUT_START)) {
+            return true;
         }
-        if (!isBulletOrName) {
+        // Near a hunk, weaker signs are enough.
+        String text = lines.current().strip();
+        return switch (place) {
+            case DIRECTLY_AFTER_HUNK -> text.contains("@@");
+            case AFTER_HUNK_AND_GAP -> text.startsWith("@@ -");
+            case MESSAGE -> false;
+        };
+    }
+
+    /** Refuses, collects or ignores a line that comes after a hunk and has a leading plus or minus. */
+    private void checkPlusOrMinusOutsideHunk() {
+        if (place == Place.DIRECTLY_AFTER_HUNK || looksLikeChangedCode()) {
+            String expected = "no change outside a hunk; the hunk header above is damaged, or counts too few lines";
+            throw lines.unexpected(expected);
+        }
+        if (!lines.currentStartsWith(BULLET_OR_NAME)) {
             possiblyLostChanges.add(lines.current().strip());
         }
     }
 
+    /** Whether the current line, which has a leading plus or minus, is evidently code and not prose. */
+    private boolean looksLikeChangedCode() {
+        // Kernel code has a tab directly after the plus or minus.
+        if (lines.current().startsWith("\t", 1)) {
+            return true;
+        }
+        if (lines.currentStartsWith(BULLET_OR_NAME)) {
+            return false;
+        }
+        // The line itself does not tell, so see whether its neighbours look like a hunk.
+        boolean followsContext = lines.previous().matches(CONTEXT_LINE);
+        boolean isReplacedByNextLine = lines.current().startsWith("-") && lines.next().startsWith("+");
+        return followsContext || isReplacedByNextLine;
+    }
+
     /** Notes that the current line directly follows the last hunk of a file. */
     void noteEndOfHunks() {
-        place = Place.NEXT_TO_HUNK;
+        place = Place.DIRECTLY_AFTER_HUNK;
     }
 
     /** Whether the current line is in a commit message or a signature, and does not follow a hunk. */

@@ -29,9 +29,7 @@ final class Repository {
             Pattern.compile(".*\\.([chS]|rs)|(.*/)?(Makefile|Kbuild|Kconfig)(\\.(?!orig|rej)\\w+)?");
 
     private final Git git;
-    /**
-     * The git range, such as {@code HEAD~3..HEAD}, or the words "uncommitted changes". Error messages start with it.
-     */
+    /** What is being read, in words for the user. Error messages start with it. */
     private final String name;
 
     /**
@@ -55,7 +53,7 @@ final class Repository {
         if (!hasCommits) {
             return;
         }
-        Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
+        Map<String, Overlay.Entry> base = filesThatDifferFromDisk("HEAD");
         Path tree = git.directory();
         List<String> untracked =
                 Git.splitAtNuls(git.output(name, Git.NO_INPUT, "ls-files", "-z", "--others", "--exclude-standard"));
@@ -88,28 +86,30 @@ final class Repository {
      *
      * @throws BadInput if the range is empty or unknown
      */
-    void addCommitsTo(Versions versions) throws IOException {
-        List<Commit> commits = commits();
+    void addCommitsTo(Versions versions, String range) throws IOException {
+        List<Commit> commits = commitsIn(range);
         if (commits.isEmpty()) {
             throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
         }
         String baseCommit = commits.get(0).id() + "^";
         String lastCommit = commits.get(commits.size() - 1).id();
-        Map<String, Overlay.Entry> base = filesThatDiffer(baseCommit);
+        Map<String, Overlay.Entry> base = filesThatDifferFromDisk(baseCommit);
         // That comparison with the disk ignores untracked files. A file that the range adds may be on disk but
         // untracked, and the base must list it as absent. Comparing with the last commit finds such files.
-        base.putAll(filesThatDiffer(baseCommit, lastCommit));
+        base.putAll(filesThatDiffer(baseCommit, /* otherCommit= */ lastCommit));
         versions.setBase(base);
         for (Commit commit : commits) {
-            // The commit goes before its parent, to get the files as they are after the commit.
-            versions.addPatch(commit.subject(), filesThatDiffer(commit.id(), commit.id() + "^"));
+            String parent = commit.id() + "^";
+            versions.addPatch(commit.subject(), filesThatDiffer(commit.id(), /* otherCommit= */ parent));
         }
     }
 
     private record Commit(String id, String subject) {}
 
     /** Returns the commits of the range, the oldest first. */
-    private List<Commit> commits() throws IOException {
+    private List<Commit> commitsIn(String range) throws IOException {
+        // For "A...B", git log would also list the commits that only A has. The series is those that only B has.
+        String twoDotRange = range.replace("...", "..");
         String log = git.output(
                 name,
                 Git.NO_INPUT,
@@ -120,7 +120,7 @@ final class Repository {
                 "--encoding=UTF-8",
                 "--format=%H %s",
                 "--end-of-options",
-                name.replace("...", ".."),
+                twoDotRange,
                 "--");
         return Git.decodeUtf8(log)
                 .lines()
@@ -129,10 +129,18 @@ final class Repository {
                 .toList();
     }
 
-    /**
-     * Compares two commits, or one commit with the disk. Returns the files that differ, as the first commit has them.
-     */
-    private Map<String, Overlay.Entry> filesThatDiffer(String... commits) throws IOException {
+    /** Returns the files of {@code commit} that differ from the disk. */
+    private Map<String, Overlay.Entry> filesThatDifferFromDisk(String commit) throws IOException {
+        return oldSideOfDiff(commit);
+    }
+
+    /** Returns the files of {@code commit} that differ from {@code otherCommit}. */
+    private Map<String, Overlay.Entry> filesThatDiffer(String commit, String otherCommit) throws IOException {
+        return oldSideOfDiff(commit, otherCommit);
+    }
+
+    /** Runs {@code git diff} on the commits, and returns the files that it lists, as the first commit has them. */
+    private Map<String, Overlay.Entry> oldSideOfDiff(String... commits) throws IOException {
         String command =
                 "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
         List<String> fields = Git.splitAtNuls(git.output(name, Git.NO_INPUT, command.split(" ")));

@@ -28,22 +28,22 @@ final class ScratchTree {
     private static final String SYMLINK_MODE = "120000";
 
     private final Path userTree;
-    /** The temporary directory. It holds {@link #copy}, and the input and output files of GNU patch and git. */
+    /** The temporary directory. It holds {@link #workTree}, and the input and output files of GNU patch and git. */
     private final Path scratch;
     /** The directory with the copied files, in which the diffs are applied. */
-    private final Path copy;
+    private final Path workTree;
     /** Collects remarks for the user, such as a hunk that needed fuzz, or a line that was ignored. */
     private final Notes notes;
     /**
      * The paths that the diffs have named so far. Each of these files has been copied already, unless the user's tree
      * does not have it.
      */
-    private final Set<Path> namedPaths = new HashSet<>();
+    private final Set<Path> pathsOfAllDiffs = new HashSet<>();
 
     ScratchTree(Path userTree, Path scratch, Notes notes) throws IOException {
         this.userTree = userTree;
         this.scratch = scratch;
-        this.copy = Files.createDirectory(scratch.resolve("tree"));
+        this.workTree = Files.createDirectory(scratch.resolve("tree"));
         this.notes = notes;
     }
 
@@ -68,39 +68,39 @@ final class ScratchTree {
      * @throws BadInput with one line for each hunk that fails
      */
     Map<String, Overlay.Entry> apply(Diff diff) throws IOException {
-        Set<Path> paths = checkedPaths(diff);
-        for (Path path : paths) {
+        Set<Path> pathsOfDiff = checkedPaths(diff);
+        for (Path path : pathsOfDiff) {
             copyFromTreeOnce(path);
         }
         diff.possiblyLostChanges().forEach(line -> notes.add(Notes.Kind.IGNORED, line));
-        List<String> failures = diff.isBinary() ? gitApply(diff) : GnuPatch.apply(diff, copy, scratch, notes);
+        List<String> failures = diff.isBinary() ? gitApply(diff) : GnuPatch.apply(diff, workTree, scratch, notes);
         if (!failures.isEmpty()) {
             throw new BadInput(failures);
         }
-        return readPatchedFiles(paths);
+        return readPatchedFiles(pathsOfDiff);
     }
 
     /** Returns the paths of a diff, after checking that none leaves the tree by its name or through a link. */
     private Set<Path> checkedPaths(Diff diff) {
-        Set<Path> paths = new HashSet<>();
+        Set<Path> pathsOfDiff = new HashSet<>();
         for (String path : diff.paths()) {
             if (!staysInside(path)) {
                 throw notInTreeError(path);
             }
-            paths.add(Path.of(path).normalize());
+            pathsOfDiff.add(Path.of(path).normalize());
         }
         // A git diff that creates a link has a line such as "new file mode 120000".
         boolean makesLinks = diff.text().contains(" " + SYMLINK_MODE);
-        for (Path path : paths) {
+        for (Path path : pathsOfDiff) {
             // No directory above the file may be a link. A diff could also create a link "a", and then write to "a/b".
             for (Path ancestor = path.getParent(); ancestor != null; ancestor = ancestor.getParent()) {
-                boolean mayBecomeLink = makesLinks && paths.contains(ancestor);
-                if (Files.isSymbolicLink(copy.resolve(ancestor)) || mayBecomeLink) {
+                boolean mayBecomeLink = makesLinks && pathsOfDiff.contains(ancestor);
+                if (Files.isSymbolicLink(workTree.resolve(ancestor)) || mayBecomeLink) {
                     throw notInTreeError(path.toString());
                 }
             }
         }
-        return paths;
+        return pathsOfDiff;
     }
 
     private static BadInput notInTreeError(String path) {
@@ -112,10 +112,10 @@ final class ScratchTree {
      * the patched copy.
      */
     private void copyFromTreeOnce(Path path) throws IOException {
-        boolean isFirstMention = namedPaths.add(path);
+        boolean isFirstMention = pathsOfAllDiffs.add(path);
         if (isFirstMention && Versions.readEntry(userTree.resolve(path)).kind() != Overlay.Kind.DELETED) {
-            Files.createDirectories(Directories.parent(copy.resolve(path)));
-            Files.copy(userTree.resolve(path), copy.resolve(path), LinkOption.NOFOLLOW_LINKS);
+            Files.createDirectories(Directories.parent(workTree.resolve(path)));
+            Files.copy(userTree.resolve(path), workTree.resolve(path), LinkOption.NOFOLLOW_LINKS);
         }
     }
 
@@ -124,29 +124,30 @@ final class ScratchTree {
      * file means that GNU patch or git has read a path differently from our parser, and has written to an unchecked
      * path.
      */
-    private Map<String, Overlay.Entry> readPatchedFiles(Set<Path> paths) throws IOException {
-        Set<Path> present;
-        try (Stream<Path> files = Files.walk(copy)) {
-            present = files.filter(file -> !Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS))
-                    .map(copy::relativize)
+    private Map<String, Overlay.Entry> readPatchedFiles(Set<Path> pathsOfDiff) throws IOException {
+        Set<Path> filesInWorkTree;
+        try (Stream<Path> files = Files.walk(workTree)) {
+            filesInWorkTree = files.filter(file -> !Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS))
+                    .map(workTree::relativize)
                     .collect(Collectors.toSet());
         }
-        for (Path path : present) {
-            if (!namedPaths.contains(path)) {
+        for (Path path : filesInWorkTree) {
+            if (!pathsOfAllDiffs.contains(path)) {
                 throw notInTreeError(path.toString());
             }
         }
         Map<String, Overlay.Entry> files = new HashMap<>();
-        for (Path path : paths) {
-            files.put(
-                    path.toString(), present.contains(path) ? Versions.readEntry(copy.resolve(path)) : Versions.ABSENT);
+        for (Path path : pathsOfDiff) {
+            boolean exists = filesInWorkTree.contains(path);
+            files.put(path.toString(), exists ? Versions.readEntry(workTree.resolve(path)) : Versions.ABSENT);
         }
         return files;
     }
 
     /** Applies a binary diff with git, since GNU patch cannot apply it, and returns the errors. */
     private List<String> gitApply(Diff diff) throws IOException {
-        Subprocess.Result result = new Git(copy, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");
+        Subprocess.Result result =
+                new Git(workTree, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");
         return result.succeeded() ? List.of() : Git.errors(result);
     }
 }

@@ -41,9 +41,11 @@ public record Series(
     }
 
     /**
-     * A changed range of lines, with the numbers that {@code diff -U0} prints in a hunk header. Lines count from 1. If
-     * a count is 0, the start on that side is the line before the change. For example, {@code @@ -7,0 +8,2 @@} inserts
-     * the new lines 8 and 9 after the old line 7.
+     * A changed range of lines, with the numbers that {@code diff -U0} prints in a hunk header. Lines count from 1.
+     *
+     * <p>The header has a quirk: if a count is 0, the start on that side is the line <em>before</em> the change. For
+     * example, {@code @@ -7,0 +8,2 @@} inserts two lines after the old line 7. The methods {@link #oldFirst} and
+     * {@link #newFirst} hide that quirk: here both return 8.
      */
     public record Hunk(int oldStart, int oldCount, int newStart, int newCount) {
         /** The first deleted line, or the line after an insertion. */
@@ -72,46 +74,46 @@ public record Series(
     /**
      * Finds the patches that may have made a hunk, much like {@code git blame}. Returns their numbers, counted from 1.
      *
-     * <p>Lines are compared by their text. A patch is returned if it adds one of the lines in {@code lineNumbers}, or
-     * deletes one of the hunk's old lines. If a line was only moved, no patch seems to add or delete it. Then all
-     * patches that change the file are returned.
+     * <p>The caller chooses which of the hunk's added lines to trace, such as those that a test has run. The hunk's
+     * deleted lines are always traced.
      *
      * @param hunk a hunk of {@code file}, and so part of the combined diff of all patches
-     * @param lineNumbers lines of the patched file, counted from 1; lines outside the hunk are ignored
+     * @param addedLinesToTrace line numbers in the patched file, counted from 1; lines outside the hunk are ignored
      */
-    public Set<Integer> patchesThatMade(FileChange file, Hunk hunk, List<Integer> lineNumbers) {
+    public Set<Integer> patchesThatMade(FileChange file, Hunk hunk, List<Integer> addedLinesToTrace) {
         // The file's lines in the base, and after each patch.
-        List<List<String>> versions = IntStream.rangeClosed(0, patches.size())
+        List<List<String>> history = IntStream.rangeClosed(0, patches.size())
                 .mapToObj(applied -> linesAfterPatches(file, applied))
                 .toList();
-        List<String> patched = versions.get(patches.size());
+        List<String> patched = history.get(patches.size());
         Set<Integer> origins = new TreeSet<>();
-        for (int number : lineNumbers) {
+        for (int number : addedLinesToTrace) {
             if (hunk.newFirst() <= number && number <= Math.min(hunk.newLast(), patched.size())) {
-                origins.addAll(originsOfLine(patched.get(number - 1), LineEdit.ADDED, versions));
+                origins.addAll(originsOfLine(patched.get(number - 1), LineEdit.ADDED, history));
             }
         }
         // Deleted lines without a letter or digit, such as a lone brace, are too common to trace.
-        versions.get(0).stream()
+        history.get(0).stream()
                 .skip(hunk.oldFirst() - 1)
                 .limit(hunk.oldCount())
                 .filter(line -> line.chars().anyMatch(Character::isLetterOrDigit))
-                .forEach(line -> origins.addAll(originsOfLine(line, LineEdit.DELETED, versions)));
+                .forEach(line -> origins.addAll(originsOfLine(line, LineEdit.DELETED, history)));
         return origins;
     }
 
     /**
      * Returns the numbers of the patches that make this edit to a line: they raise (ADDED) or lower (DELETED) the
-     * number of lines with this text. If no patch does, returns all patches that change the file.
+     * number of lines with this text. If the line was only moved, no patch does. Then all patches that change the file
+     * are returned.
      *
-     * @param versions the file's lines in the base, and after each patch
+     * @param history the file's lines in the base, and after each patch
      */
-    private static List<Integer> originsOfLine(String line, LineEdit edit, List<List<String>> versions) {
+    private static List<Integer> originsOfLine(String line, LineEdit edit, List<List<String>> history) {
         List<Integer> editingFile = new ArrayList<>();
         List<Integer> editingLine = new ArrayList<>();
-        for (int patch = 1; patch < versions.size(); patch++) {
-            List<String> before = versions.get(patch - 1);
-            List<String> after = versions.get(patch);
+        for (int patch = 1; patch < history.size(); patch++) {
+            List<String> before = history.get(patch - 1);
+            List<String> after = history.get(patch);
             if (!before.equals(after)) {
                 editingFile.add(patch);
                 int addedCopies = Collections.frequency(after, line) - Collections.frequency(before, line);
@@ -128,11 +130,18 @@ public record Series(
     private List<String> linesAfterPatches(FileChange file, int applied) {
         Overlay version = applied == 0 ? base : patches.get(applied - 1).after();
         Overlay.Entry entry = version.files().get(file.path());
-        // An overlay has no entry for a file that is the same as on disk, so the text on disk is needed. If the base
-        // has an entry, the disk differs from the base, and is assumed to have the patched text. Otherwise the disk has
-        // the base's text.
-        String onDisk = base.files().containsKey(file.path()) ? file.after() : file.before();
-        return (entry == null ? onDisk : entry.text()).lines().toList();
+        // An overlay has no entry for a file that is the same as on disk.
+        String text = entry == null ? textOnDisk(file) : entry.text();
+        return text.lines().toList();
+    }
+
+    /**
+     * Infers a file's text on disk, without reading it. The user's tree is assumed to be either the base, as for a
+     * series of mails, or the patched kernel, as for {@code HEAD~3..HEAD}.
+     */
+    private String textOnDisk(FileChange file) {
+        boolean diskEqualsBase = !base.files().containsKey(file.path());
+        return diskEqualsBase ? file.before() : file.after();
     }
 
     /**

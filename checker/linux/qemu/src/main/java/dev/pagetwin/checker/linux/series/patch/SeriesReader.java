@@ -28,13 +28,14 @@ public final class SeriesReader {
     /** The number of digits of a commit ID that notes show. */
     private static final int SHORT_ID_DIGITS = 12;
 
-    /** A git range: {@code A..B} or {@code COMMIT^!}. A path such as {@code ../fix.patch} does not match. */
-    private static final String GIT_RANGE = ".*(\\.\\.(?!/).*|\\^!)";
-
     /** The user's kernel tree. */
     private final Path tree;
-    /** Runs git in the temporary directory {@code git.scratch()}, and not in the user's tree. */
-    private final Git git;
+    /** A temporary directory. */
+    private final Path scratch;
+    /** Runs git in {@link #scratch}, to decode mails and to compare texts. */
+    private final Git gitInScratch;
+    /** Runs git in {@link #tree}, to read its commits. */
+    private final Git gitInTree;
 
     private final Versions versions;
     /** Collects remarks for the user, such as a mail that was left out. */
@@ -42,7 +43,9 @@ public final class SeriesReader {
 
     private SeriesReader(Path tree, Path scratch) {
         this.tree = tree;
-        this.git = new Git(/* directory= */ scratch, scratch);
+        this.scratch = scratch;
+        this.gitInScratch = new Git(/* directory= */ scratch, scratch);
+        this.gitInTree = new Git(/* directory= */ tree, scratch);
         this.versions = new Versions(tree);
     }
 
@@ -72,20 +75,26 @@ public final class SeriesReader {
         String name = describe(source);
         if (source == null) {
             if (isCheckout()) {
-                new Repository(new Git(tree, git.scratch()), name).addUncommittedChangesTo(versions);
+                new Repository(gitInTree, name).addUncommittedChangesTo(versions);
             }
         } else if (source.equals("-")) {
-            chooseAndApply(name, List.of(new PatchFiles(git, notes).readMails(name, stdin)));
+            chooseAndApply(name, List.of(new PatchFiles(gitInScratch, notes).readMails(name, stdin)));
         } else if (!source.isEmpty() && Files.isReadable(Path.of(source))) {
-            chooseAndApply(name, new PatchFiles(git, notes).read(Path.of(source)));
-        } else if (!source.matches(GIT_RANGE)) {
-            throw new BadInput(source + ": no readable file; give a diff, an mbox, a directory, - or a git range");
-        } else if (isCheckout()) {
-            new Repository(new Git(tree, git.scratch()), name).addCommitsTo(versions);
+            chooseAndApply(name, new PatchFiles(gitInScratch, notes).read(Path.of(source)));
+        } else if (isGitRange(source)) {
+            if (!isCheckout()) {
+                throw new BadInput(source + ": a git range needs a checkout, and " + tree + " has no .git");
+            }
+            new Repository(gitInTree, name).addCommitsTo(versions, source);
         } else {
-            throw new BadInput(source + ": a git range needs a checkout, and " + tree + " has no .git");
+            throw new BadInput(source + ": no readable file; give a diff, an mbox, a directory, - or a git range");
         }
-        return versions.toSeries(name, notes.lines(), git);
+        return versions.toSeries(name, notes.lines(), gitInScratch);
+    }
+
+    /** Whether the source is like {@code A..B} or {@code COMMIT^!}. Two dots before a slash are a path, not a range. */
+    private static boolean isGitRange(String source) {
+        return source.matches(".*\\.\\.(?!/).*") || source.matches(".*\\^!");
     }
 
     private static String describe(@Nullable String source) {
@@ -124,7 +133,7 @@ public final class SeriesReader {
     }
 
     private void applyInOrder(String name, List<PatchMail> series) throws IOException {
-        ScratchTree copy = new ScratchTree(tree, git.scratch(), notes);
+        ScratchTree copy = new ScratchTree(tree, scratch, notes);
         for (int i = 0; i < series.size(); i++) {
             String title = series.get(i).subject().title();
             String where = "patch %d/%d (%s)".formatted(i + 1, series.size(), title);
@@ -153,8 +162,7 @@ public final class SeriesReader {
             return;
         }
         // git prints the tree IDs of both commits, which are equal if the commits have the same files.
-        Subprocess.Result trees =
-                new Git(tree, git.scratch()).run(Git.NO_INPUT, "rev-parse", commit + "^{tree}", "HEAD^{tree}");
+        Subprocess.Result trees = gitInTree.run(Git.NO_INPUT, "rev-parse", commit + "^{tree}", "HEAD^{tree}");
         if (!trees.succeeded()) {
             notes.add(Notes.Kind.BASE, shortId + " is not in the tree's repository");
         } else if (trees.out().lines().distinct().count() > 1) {

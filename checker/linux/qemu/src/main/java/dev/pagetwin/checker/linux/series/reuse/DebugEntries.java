@@ -23,7 +23,7 @@ final class DebugEntries {
     /** Stands for the file number of an entry that has named no file. */
     private static final int NO_FILE = -1;
 
-    /** A code of 0 ends the list of abbreviations. Likewise, a name of 0 ends the attributes of one abbreviation. */
+    /** A code of 0 ends the list of abbreviations. Likewise, an ID of 0 ends the attributes of one abbreviation. */
     private static final int END_OF_LIST = 0;
 
     /** The largest values of the one-byte and the two-byte form. */
@@ -59,12 +59,12 @@ final class DebugEntries {
     /**
      * An attribute of an abbreviation.
      *
-     * @param name an {@code AT_} constant
+     * @param id an {@code AT_} constant
      * @param form a {@code FORM_} constant
      * @param constantOffset where an implicit constant is in {@code .debug_abbrev}
      * @param constant the implicit constant, or 0 for another form
      */
-    private record Attribute(int name, int form, int constantOffset, int constant) {}
+    private record Attribute(int id, int form, int constantOffset, int constant) {}
 
     /** The section {@code .debug_info}. */
     private final ByteBuffer entries;
@@ -77,8 +77,8 @@ final class DebugEntries {
     private final MovedLines moved;
     /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();
-    /** The new line numbers that have been written to implicit constants. See {@link #claimConstantFor}. */
-    private final Map<Attribute, Integer> claimedConstants = new HashMap<>();
+    /** The new line numbers that have been written to implicit constants. */
+    private final Map<Attribute, Integer> writtenConstants = new HashMap<>();
 
     DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
         entries = object.section(".debug_info");
@@ -89,7 +89,7 @@ final class DebugEntries {
 
     /** Corrects every line number of the section. */
     void renumber() throws MustCompile {
-        LineProgram.requireOneUnit(entries);
+        DwarfUnit.requireOnlyOneIn(entries);
         Map<Integer, List<Attribute>> attributesByCode = readAbbreviations();
         entries.position(HEADER_BYTES);
         while (entries.hasRemaining()) {
@@ -111,7 +111,7 @@ final class DebugEntries {
             Leb128.readUnsigned(abbreviations);
             abbreviations.get();
             List<Attribute> attributes = new ArrayList<>();
-            for (Attribute next = readAttribute(); next.name != END_OF_LIST; next = readAttribute()) {
+            for (Attribute next = readAttribute(); next.id != END_OF_LIST; next = readAttribute()) {
                 attributes.add(next);
             }
             attributesByCode.put(code, attributes);
@@ -120,11 +120,11 @@ final class DebugEntries {
     }
 
     private Attribute readAttribute() {
-        int name = Leb128.readUnsigned(abbreviations);
+        int id = Leb128.readUnsigned(abbreviations);
         int form = Leb128.readUnsigned(abbreviations);
         int constantOffset = abbreviations.position();
         int constant = form == FORM_IMPLICIT_CONST ? Leb128.readSigned(abbreviations) : 0;
-        return new Attribute(name, form, constantOffset, constant);
+        return new Attribute(id, form, constantOffset, constant);
     }
 
     /**
@@ -136,7 +136,7 @@ final class DebugEntries {
         for (Attribute attribute : attributes) {
             int valueOffset = entries.position();
             int value = readValue(attribute);
-            switch (attribute.name) {
+            switch (attribute.id) {
                 // In a definition, this attribute holds the offset of the entry for the earlier declaration. The
                 // definition inherits the file of that declaration.
                 case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
@@ -156,7 +156,8 @@ final class DebugEntries {
     private int readValue(Attribute attribute) throws MustCompile {
         return switch (attribute.form) {
             // These two forms take no bytes in the entry.
-            case FORM_IMPLICIT_CONST, FORM_FLAG_PRESENT -> attribute.constant;
+            case FORM_IMPLICIT_CONST -> attribute.constant;
+            case FORM_FLAG_PRESENT -> 0;
             case FORM_DATA1, FORM_FLAG -> Byte.toUnsignedInt(entries.get());
             // A char serves as an unsigned 16-bit number.
             case FORM_DATA2 -> entries.getChar();
@@ -194,7 +195,8 @@ final class DebugEntries {
             entries.put(offset, (byte) line);
         } else if (attribute.form == FORM_DATA2 && line <= MAX_DATA2) {
             entries.putChar(offset, (char) line);
-        } else if (attribute.form == FORM_IMPLICIT_CONST && claimConstantFor(attribute, line)) {
+        } else if (attribute.form == FORM_IMPLICIT_CONST && constantCanHold(attribute, line)) {
+            writtenConstants.put(attribute, line);
             abbreviations.put(attribute.constantOffset, Leb128.encodeSigned(line));
         } else {
             throw new MustCompile("the debug information has no room for line " + line);
@@ -202,13 +204,12 @@ final class DebugEntries {
     }
 
     /**
-     * Reserves an implicit constant for a new line number, and returns whether the number can be stored there. All
-     * entries with the same abbreviation share the constant, so they must all need the same number as the first such
-     * entry. The new number must also take exactly as many bytes as the old number.
+     * Whether a new line number can be stored in an implicit constant. All entries with the same abbreviation share the
+     * constant, so they must all need the same number. That number must also take as many bytes as the old number.
      */
-    private boolean claimConstantFor(Attribute attribute, int line) {
-        int lineOfFirstEntry = claimedConstants.computeIfAbsent(attribute, unused -> line);
-        return lineOfFirstEntry == line
+    private boolean constantCanHold(Attribute attribute, int line) {
+        int lineOfEarlierEntries = writtenConstants.getOrDefault(attribute, line);
+        return lineOfEarlierEntries == line
                 && Leb128.encodeSigned(line).length == Leb128.encodeSigned(attribute.constant).length;
     }
 }

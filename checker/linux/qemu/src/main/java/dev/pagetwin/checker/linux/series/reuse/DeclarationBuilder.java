@@ -15,8 +15,9 @@ import java.util.Set;
  *
  * <ul>
  *   <li>Some constructs affect the object even if the declaration is unused, such as {@code __attribute__((used))}.
- *   <li>The value of {@code __COUNTER__} may reach the object's code or data. Comparing the text would not show a
- *       change of that value, because gcc was told to replace the macro by the fixed word {@link Preprocessed#COUNTER}.
+ *   <li>{@code int a = __COUNTER__;} may get another value when a header changes, and the comparison would not see
+ *       that. The reason is that gcc was told to expand {@code __COUNTER__} to a placeholder, {@link
+ *       Preprocessed#COUNTER}, and not to a number.
  * </ul>
  */
 final class DeclarationBuilder {
@@ -37,26 +38,23 @@ final class DeclarationBuilder {
     private final StringBuilder text = new StringBuilder();
     /** The length of the {@link #text} up to the top-level opening brace; 0 until that brace is read. */
     private int headLength;
-    /**
-     * Records where the source lines begin in {@link #text}, so that declarations with other line breaks can be told
-     * apart. {@code "17+2 "} means that the text from offset 17 on is 2 lines below the first line. {@code "17 a.h:9 "}
-     * means that it is from line 9 of another file.
-     */
+    /** Where the source lines begin in {@link #text}. Never parsed: it only tells other line breaks apart. */
     private final StringBuilder layout = new StringBuilder();
 
     /** All identifiers so far. */
     private final Set<String> mentions = new HashSet<>();
-    /** The names of the structs, unions and enums that the declaration defines. */
+    /** The names of the structs, unions and enums that the declaration defines. C calls such a name a tag. */
     private final List<String> definedTags = new ArrayList<>();
 
     /** The tokens outside all brackets, such as <code>int f ( {</code>. They tell what kind of declaration this is. */
     private final DeclarationOutline outline = new DeclarationOutline();
 
     private final BracketNesting nesting = new BracketNesting();
+    /** Looks for a statement such as {@code extern int v;} in a function, which gcc applies to the whole file. */
     private final InnerDeclarationFinder innerDeclarations = new InnerDeclarationFinder();
 
-    /** Whether a pragma, an attribute or an asm statement affects the object even if the declaration is unused. */
-    private boolean affectsObjectIfUnused;
+    /** Whether there is a pragma, a top-level asm, or one of the {@link #ATTRIBUTES_WITH_EFFECT}. */
+    private boolean hasConstructWithEffect;
     /** Whether a value of {@code __COUNTER__} may reach the object's code or data. */
     private boolean usesCounter;
 
@@ -69,6 +67,7 @@ final class DeclarationBuilder {
     /** Notes in the {@link #layout} that the next tokens come from this source line. */
     void moveTo(String currentFile, int line) {
         if (!currentFile.equals(file)) {
+            // For example "17 a.h:9 ": from offset 17 on, the text is from line 9 of a.h.
             layout.append(text.length())
                     .append(' ')
                     .append(currentFile)
@@ -76,6 +75,7 @@ final class DeclarationBuilder {
                     .append(line)
                     .append(' ');
         } else if (line != lastLine) {
+            // For example "17+2 ": from offset 17 on, the text is 2 lines below the declaration's first line.
             layout.append(text.length()).append('+').append(line - firstLine).append(' ');
             lastLine = line;
         }
@@ -84,7 +84,7 @@ final class DeclarationBuilder {
     /** Adds a whole {@code #pragma} line. */
     void addPragma(String line) {
         text.append(line).append('\n');
-        affectsObjectIfUnused = true;
+        hasConstructWithEffect = true;
     }
 
     /** Adds an identifier, a keyword or a number. */
@@ -95,22 +95,30 @@ final class DeclarationBuilder {
             nesting.beginAsm();
             // At the top level, asm either emits code or gives a symbol another name. Both affect the object even if
             // nothing uses the declaration.
-            affectsObjectIfUnused |= nesting.isAtTopLevel();
+            hasConstructWithEffect |= nesting.isAtTopLevel();
         } else if (nesting.isInAttributeArguments()) {
             // gcc accepts both "used" and "__used__".
-            affectsObjectIfUnused |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
+            hasConstructWithEffect |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
         }
-        // __COUNTER__ is a value if it starts a word or is pasted into a number. If it is pasted onto a name, as in
-        // __UNIQUE_ID_x followed by the counter, it only makes that name unique.
-        if (Character.isDigit(word.charAt(0))) {
-            usesCounter |= word.contains(Preprocessed.COUNTER);
-        } else {
-            usesCounter |= word.startsWith(Preprocessed.COUNTER);
+        usesCounter |= hasCounterAsValue(word);
+        if (!isNumber(word)) {
             mentions.add(word);
         }
-        // __builtin_LINE() puts the line number into the object. Append that number to the word, so that the
-        // declaration counts as changed when its line moves.
+        // __builtin_LINE() puts the line number into the object. On line 12, record it as "__builtin_LINE12", so that
+        // the text changes when the line moves.
         append(word.equals("__builtin_LINE") ? word + lastLine : word);
+    }
+
+    /**
+     * Whether a word would be a number made from {@code __COUNTER__}. If the counter is 7, that holds for {@code 7},
+     * {@code 7UL} and {@code 0x7}. In {@code __UNIQUE_ID_x7}, the counter only makes a name unique.
+     */
+    private static boolean hasCounterAsValue(String word) {
+        return isNumber(word) ? word.contains(Preprocessed.COUNTER) : word.startsWith(Preprocessed.COUNTER);
+    }
+
+    private static boolean isNumber(String word) {
+        return Character.isDigit(word.charAt(0));
     }
 
     /** Adds a string or character literal, with its quotes. */
@@ -125,6 +133,7 @@ final class DeclarationBuilder {
         }
         if (nesting.isInAttributeArguments()) {
             // An attribute such as alias("f") names a function in a string. Record the string without its quotes.
+            // The string is meant for the compiler, as in error("..."), so a counter in it does not count as data.
             mentions.add(literal.substring(1, literal.length() - 1));
         } else {
             usesCounter |= literal.contains(Preprocessed.COUNTER);
@@ -152,7 +161,6 @@ final class DeclarationBuilder {
     /** Handles a top-level opening brace. */
     private void beginBody() {
         headLength = text.length();
-        // In "struct page {", C calls the name "page" a tag.
         if (outline.endsWithTagAndBrace()) {
             definedTags.add(outline.tagBeforeBrace());
         }
@@ -183,8 +191,8 @@ final class DeclarationBuilder {
         // The head is the text before the body, or the whole text if there is no body.
         int finalHeadLength = headLength == 0 ? text.length() : headLength;
         // A declaration is removable if it has no effect while it is unused. An empty name means "not removable".
-        boolean alwaysAffectsObject = affectsObjectIfUnused || innerDeclarations.hasFoundExternalName();
-        String nameIfRemovable = alwaysAffectsObject ? "" : outline.nameIfRemovable();
+        boolean affectsObjectIfUnused = hasConstructWithEffect || innerDeclarations.hasFoundExternalName();
+        String nameIfRemovable = affectsObjectIfUnused ? "" : outline.nameIfRemovable();
         return new Declaration(
                 text.toString(),
                 layout.toString(),

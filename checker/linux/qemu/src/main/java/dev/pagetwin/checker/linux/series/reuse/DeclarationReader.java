@@ -17,6 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * number and the file of the next line. Code is split into tokens for a {@link DeclarationBuilder}, which tells where
  * each declaration ends. Rare syntax that could be misread throws {@link MustCompile}, so that the object is compiled
  * and not reused.
+ *
+ * <p>The parser cuts the output into pieces, and mostly gives each piece to a reader of its own. So it can keep the
+ * result for a header, and {@link #append} it to every output that includes that header.
  */
 final class DeclarationReader {
     /** The characters that may form an operator of several characters, such as {@code ->} or {@code <<=}. */
@@ -61,10 +64,10 @@ final class DeclarationReader {
     }
 
     /** Takes over what another reader has found in the next piece, including a declaration that it has left open. */
-    void append(DeclarationReader piece) {
-        declarations.addAll(piece.declarations);
-        files.addAll(piece.files);
-        openDeclaration = piece.openDeclaration;
+    void append(DeclarationReader other) {
+        declarations.addAll(other.declarations);
+        files.addAll(other.files);
+        openDeclaration = other.openDeclaration;
     }
 
     /** Whether the text so far ends in the middle of a declaration. */
@@ -117,9 +120,7 @@ final class DeclarationReader {
         while (lexer.next()) {
             switch (lexer.kind()) {
                 case WORD -> {
-                    // A raw string starts with R" and has its own rules for quoting, which the lexer does not know.
-                    boolean endsInRBeforeQuote = text.startsWith("R\"", lexer.end() - 1);
-                    if (endsInRBeforeQuote) {
+                    if (mayStartRawString(text, lexer.end())) {
                         throw new MustCompile("may have a raw string");
                     }
                     currentDeclaration().addWord(lexer.text());
@@ -129,6 +130,11 @@ final class DeclarationReader {
                 default -> throw new MustCompile("has a comment after preprocessing");
             }
         }
+    }
+
+    /** Whether a word ends in R and a quote follows, as in {@code R"(text)"}. The lexer cannot read such a string. */
+    private static boolean mayStartRawString(String text, int endOfWord) {
+        return text.startsWith("R\"", endOfWord - 1);
     }
 
     private void readPunctuation(Lexer lexer) throws MustCompile {
@@ -157,9 +163,10 @@ final class DeclarationReader {
 
     /** Returns the declaration that is being read, and starts one if there is none. */
     private DeclarationBuilder currentDeclaration() {
-        DeclarationBuilder builder = openDeclaration == null ? new DeclarationBuilder(file, line) : openDeclaration;
-        openDeclaration = builder;
-        return builder;
+        if (openDeclaration == null) {
+            openDeclaration = new DeclarationBuilder(file, line);
+        }
+        return openDeclaration;
     }
 
     private void finishDeclaration() {

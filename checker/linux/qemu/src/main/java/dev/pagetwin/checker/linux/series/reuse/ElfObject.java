@@ -36,10 +36,13 @@ final class ElfObject {
     private static final int SHF_EXECINSTR = 4;
     private static final int SHF_COMPRESSED = 0x800;
 
-    // Elf64_Rela, a relocation. R_SYM is the upper half of r_info, which holds the index of the symbol.
+    // Elf64_Rela, a relocation.
     private static final int RELOCATION_BYTES = 24;
     private static final int R_OFFSET = 0;
-    private static final int R_SYM = 12;
+    private static final int R_INFO = 8;
+    /** The upper 32 bits of r_info are the index of the relocation's symbol. */
+    private static final int R_INFO_SYMBOL_INDEX = R_INFO + Integer.BYTES;
+
     private static final int R_ADDEND = 16;
 
     // Elf64_Sym, a symbol.
@@ -110,7 +113,7 @@ final class ElfObject {
         ByteBuffer symbols = section(".symtab");
         Map<Integer, String> strings = new HashMap<>();
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
-            int symbolOffset = relocations.getInt(entry + R_SYM) * SYMBOL_BYTES;
+            int symbolOffset = relocations.getInt(entry + R_INFO_SYMBOL_INDEX) * SYMBOL_BYTES;
             // The pointer's target is in the section that holds the symbol.
             ByteBuffer targetHeader = headers.get(symbols.getChar(symbolOffset + ST_SHNDX));
             boolean targetIsCode = hasFlag(targetHeader, SHF_EXECINSTR);
@@ -125,7 +128,8 @@ final class ElfObject {
 
     /**
      * Returns the bytes of the file, with new contents for a section. The result consists of the old file, then the new
-     * contents, and then a new table of section headers. The section's old contents stay in the file, unused.
+     * contents, and then a new table of section headers. The section's old contents stay in the file, unused. This
+     * object is changed on the way, and must not be used afterwards.
      *
      * @param newOffset maps an offset in the old contents to the offset in the new contents, for moving the relocations
      */

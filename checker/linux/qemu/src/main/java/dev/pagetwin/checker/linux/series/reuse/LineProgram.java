@@ -22,15 +22,18 @@ import java.util.Map;
  * have the shifts 0, 3, 3 and 0, it inserts "add 3" before the second row, and "add -3" before the fourth.
  */
 final class LineProgram {
-    private static final int DWARF_VERSION = 5;
-
     private static final String SECTION = ".debug_line";
 
     // Offsets in the header.
-    private static final int VERSION_OFFSET = 4;
     private static final int LINE_BASE_OFFSET = 15;
     private static final int LINE_RANGE_OFFSET = 16;
     private static final int OPCODE_BASE_OFFSET = 17;
+    /** A table with one byte for each standard opcode, from opcode 1 on: the number of its operands. */
+    private static final int OPERAND_COUNTS_OFFSET = 18;
+
+    // The values with which the standard starts the registers of the state machine.
+    private static final int INITIAL_FILE = 1;
+    private static final int INITIAL_LINE = 1;
 
     /**
      * The expected description of the directory table. The bytes say that it has 1 column, which is the path (1) in the
@@ -58,9 +61,9 @@ final class LineProgram {
     private final List<String> files = new ArrayList<>();
 
     /** The state machine's register for the number of the source file. */
-    private int file = 1;
+    private int file = INITIAL_FILE;
     /** The state machine's register for the line, in the old program. */
-    private int line = 1;
+    private int line = INITIAL_LINE;
     /** How far the new program's line is ahead of the old program's. */
     private int shift;
 
@@ -76,14 +79,6 @@ final class LineProgram {
         return program;
     }
 
-    /** Refuses a debug section unless it is a single unit of 32-bit DWARF 5. */
-    static void requireOneUnit(ByteBuffer section) throws MustCompile {
-        // A unit starts with its length, which does not count that field itself.
-        if (section.getInt(0) != section.limit() - Integer.BYTES || section.getChar(VERSION_OFFSET) != DWARF_VERSION) {
-            throw new MustCompile("the debug information is not one unit of DWARF 5");
-        }
-    }
-
     /** The paths of the source files, by their numbers in the debug information. */
     List<String> files() {
         return files;
@@ -91,12 +86,12 @@ final class LineProgram {
 
     /** Reads the tables of directories and files, and stops at the program's first instruction. */
     private void readHeader() throws MustCompile {
-        requireOneUnit(in);
+        DwarfUnit.requireOnlyOneIn(in);
         // The header holds only references to the paths, which are stored in another section.
         Map<Integer, String> pathByReferenceOffset = object.stringReferences(SECTION);
-        // After the field opcode_base comes one byte for each standard opcode, with its number of operands.
+        // The tables of directories and files follow the table of operand counts.
         int standardOpcodes = firstSpecialOpcode() - 1;
-        in.position(OPCODE_BASE_OFFSET + 1 + standardOpcodes);
+        in.position(OPERAND_COUNTS_OFFSET + standardOpcodes);
         List<String> directories = new ArrayList<>();
         for (int left = readTableSize(DIRECTORY_FORMAT); left > 0; left--) {
             directories.add(readPath(pathByReferenceOffset));
@@ -132,9 +127,12 @@ final class LineProgram {
         if (path == null) {
             throw new MustCompile("the line table has a path without a relocation");
         }
-        // Skip the 4 bytes of the reference itself.
-        in.getInt();
+        skipBytes(Integer.BYTES); // the reference itself
         return path;
+    }
+
+    private void skipBytes(int count) {
+        in.position(in.position() + count);
     }
 
     /**
@@ -196,24 +194,25 @@ final class LineProgram {
                 int length = Leb128.readUnsigned(in);
                 // The end of a sequence resets the registers, in the old and the new program alike.
                 if (in.get(in.position()) == END_SEQUENCE) {
-                    file = 1;
-                    line = 1;
+                    file = INITIAL_FILE;
+                    line = INITIAL_LINE;
                     shift = 0;
                 }
-                in.position(in.position() + length);
+                skipBytes(length);
             }
             case ADVANCE_LINE -> line += Leb128.readSigned(in);
             case SET_FILE -> file = Leb128.readUnsigned(in);
-            // Skip the operand, which has 16 bits.
-            case FIXED_ADVANCE_PC -> in.getChar();
-            default -> {
-                // Skip the operands. The header has their number for each standard opcode, right after opcode_base.
-                for (int operands = in.get(OPCODE_BASE_OFFSET + opcode); operands > 0; operands--) {
-                    Leb128.readUnsigned(in);
-                }
-            }
+            case FIXED_ADVANCE_PC -> skipBytes(Short.BYTES); // its operand
+            default -> skipOperandsOf(opcode);
         }
         // END_SEQUENCE emits a row too, but the line of that row does not matter.
         return opcode == COPY;
+    }
+
+    private void skipOperandsOf(int standardOpcode) {
+        int operands = in.get(OPERAND_COUNTS_OFFSET + standardOpcode - 1);
+        for (int i = 0; i < operands; i++) {
+            Leb128.readUnsigned(in);
+        }
     }
 }
