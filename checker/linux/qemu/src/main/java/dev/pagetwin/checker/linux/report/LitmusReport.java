@@ -67,7 +67,7 @@ public record LitmusReport(
             base.describeUnreportedValues().forEach(text -> lines.add("on the base, " + text));
             // A result is indirect if it did not come from one ordinary system call. The table does not show that.
             lines.addAll(
-                    base.results().indirectResultsThatDifferFrom(table.tested().results()));
+                    base.results().detourNotesThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.countUncomparedCases() > 0) {
             base.results().describeRunsWithoutOutcome().forEach(text -> lines.add("on the base, " + text));
@@ -78,7 +78,7 @@ public record LitmusReport(
         }
         if (coverage != null) {
             String functionsRun = coverage.measureLinesOnly(
-                            table.tested().results().ranByCalls())
+                            table.tested().results().coverageOfCalls())
                     .whereChangedCodeRan();
             if (!functionsRun.isEmpty()) {
                 lines.add("the calls ran " + functionsRun);

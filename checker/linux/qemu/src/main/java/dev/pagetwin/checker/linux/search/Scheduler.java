@@ -161,7 +161,7 @@ public final class Scheduler {
      */
     private boolean submitLeastServed(Engine engine) {
         List<SourceAccount> leastServedFirst = new ArrayList<>(accounts);
-        leastServedFirst.sort(Comparator.comparingDouble(SourceAccount::load));
+        leastServedFirst.sort(Comparator.comparingDouble(SourceAccount::stepsPerWeight));
         for (SourceAccount account : leastServedFirst) {
             if (account.steersSearch() && submitNext(account, engine)) {
                 return true;

@@ -53,7 +53,7 @@ final class SourceAccount {
      * The steps that the source will have spent per unit of weight if it gets one more job. The cost of the running
      * jobs and of that further job is not yet known, so each is counted as {@link SearchBudget#STEPS_PER_JOB}.
      */
-    double load() {
+    double stepsPerWeight() {
         return (spentSteps + (runningJobs + 1.0) * SearchBudget.STEPS_PER_JOB) / share.weight();
     }
 

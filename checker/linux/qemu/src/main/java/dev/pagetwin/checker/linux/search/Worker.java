@@ -216,7 +216,7 @@ public final class Worker implements Stop {
      * Runs a program from its start on the kernel under test, and counts the checks that were made in it. A direct call
      * of {@code tested().runner()} would not count them.
      */
-    public Outcome runWhole(Program program) {
+    public Outcome runAndCountChecks(Program program) {
         Outcome outcome = tested.runner().run(program);
         result.statistics().addChecks(outcome);
         return outcome;

@@ -159,7 +159,7 @@ final class NearbyPrograms {
         boolean alreadyForks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
         boolean alreadyUsesNode1 = program.uses(Arg.NODE);
         int endOfProgramsPages = program.setup().get(Arg.PAGES);
-        return AddressSpace.on(call, pages)
+        return AddressSpace.callOnRange(call, pages)
                 // The added call does not race.
                 .with(Arg.RACE, 0)
                 .with(Arg.DELAY, 0)

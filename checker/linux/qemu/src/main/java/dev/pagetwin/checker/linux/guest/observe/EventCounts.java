@@ -35,7 +35,7 @@ public final class EventCounts {
      *
      * @throws GuestException if QEMU fails
      */
-    public boolean inVmstat(String... events) {
+    public boolean happenedInVmstat(String... events) {
         return Stream.of(events).anyMatch(event -> isPositive(CounterFiles.VMSTAT, event + " "));
     }
 
@@ -44,7 +44,7 @@ public final class EventCounts {
      *
      * @throws GuestException if QEMU fails
      */
-    public boolean forOrder(int order, String... events) {
+    public boolean happenedAtOrder(int order, String... events) {
         return Stream.of(events).anyMatch(event -> isPositive(thpFile(order, event), /* key= */ ""));
     }
 
@@ -53,7 +53,7 @@ public final class EventCounts {
      *
      * @throws GuestException if QEMU fails
      */
-    public boolean counts(int order, String event) {
+    public boolean hasCounterForOrder(int order, String event) {
         return !files.entries(thpFile(order, event)).isEmpty();
     }
 

@@ -111,7 +111,7 @@ final class LitmusJobQueue {
     }
 
     /** Lets the next preparation start. */
-    void finishPreparation() {
+    void allowNextPreparation() {
         isPreparationRunning = false;
     }
 }

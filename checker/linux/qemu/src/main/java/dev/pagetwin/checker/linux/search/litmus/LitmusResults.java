@@ -104,7 +104,7 @@ public final class LitmusResults {
     }
 
     /** The kernel instructions that the test's calls ran, also in runs that failed. */
-    public BitSet ranByCalls() {
+    public BitSet coverageOfCalls() {
         return coverageOfCalls;
     }
 
@@ -122,23 +122,23 @@ public final class LitmusResults {
      * Returns a note on each <em>detour</em>: a call that the guest did not carry out as one plain system call. An
      * example is "the result is the first error of several system calls".
      */
-    public List<String> notesOnIndirectResults() {
+    public List<String> detourNotes() {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
     }
 
     /**
-     * Lists the {@link #notesOnIndirectResults} that only one of two kernels has. Comparing the outcomes would miss
+     * Lists the {@link #detourNotes} that only one of two kernels has. Comparing the outcomes would miss
      * such a difference. Call this on the results of the unpatched kernel, which the lines call the base.
      */
-    public List<String> indirectResultsThatDifferFrom(LitmusResults patched) {
+    public List<String> detourNotesThatDifferFrom(LitmusResults patched) {
         List<String> lines = new ArrayList<>();
-        for (String note : notesOnIndirectResults()) {
-            if (!patched.notesOnIndirectResults().contains(note)) {
+        for (String note : detourNotes()) {
+            if (!patched.detourNotes().contains(note)) {
                 lines.add("only on the base, " + note);
             }
         }
-        for (String note : patched.notesOnIndirectResults()) {
-            if (!notesOnIndirectResults().contains(note)) {
+        for (String note : patched.detourNotes()) {
+            if (!detourNotes().contains(note)) {
                 lines.add("not on the base, " + note);
             }
         }

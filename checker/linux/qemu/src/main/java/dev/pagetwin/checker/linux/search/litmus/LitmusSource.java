@@ -88,7 +88,7 @@ final class LitmusSource implements Source {
      * 3, and also with 4, where nothing fails.
      */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
-        queue.finishPreparation();
+        queue.allowNextPreparation();
         // This job is not a run of the test, so its counters are dropped. But its coverage must be kept: a campaign's
         // Journal strips from each result the code that earlier results had, so the later runs may not report it again.
         results.coverage().or(result.coverage());
@@ -111,7 +111,7 @@ final class LitmusSource implements Source {
      * preemption points, or none if the call did not return. Without points, a single run is planned instead.
      */
     private void learnPreemptionPoints(Litmus.Case testCase, Variant variant, JobResult result) {
-        queue.finishPreparation();
+        queue.allowNextPreparation();
         if (result.points().isEmpty()) {
             queue.addSingleRun(testCase, variant);
             results.runsOf(testCase).markIncomplete();

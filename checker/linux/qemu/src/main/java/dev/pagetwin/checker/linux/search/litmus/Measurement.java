@@ -81,7 +81,7 @@ final class Measurement {
     private String countCopiedPages(int call) {
         Call measured = program.calls().get(call - 1);
         Call observeEachPage = Call.of(CallType.OBSERVE).with(Arg.VIEW, VIEW_OF_EACH_PAGE);
-        Call observe = AddressSpace.on(observeEachPage, measured.range());
+        Call observe = AddressSpace.callOnRange(observeEachPage, measured.range());
         List<ObservedPage> before = pagesAfter(call - 1, observe);
         List<ObservedPage> after = pagesAfter(call, observe);
         if (before.isEmpty() || before.size() != after.size()) {

@@ -43,7 +43,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             boolean ranToEnd = outcome.failure() == null && outcome.whyAbandoned() == null;
             if (ranToEnd && needsSettledRun(program)) {
                 program = new Program(program.setup().with(Arg.SETTLED, true), program.calls());
-                outcome = worker.runWhole(program);
+                outcome = worker.runAndCountChecks(program);
                 reportFailures(worker, outcome);
             }
             answers.add(program, outcome);
@@ -67,7 +67,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
 
     /** Runs all calls, and checks for a regression against the kernel without the patch. */
     private static Outcome runFromStart(Worker worker, Program program) {
-        Outcome outcome = worker.runWhole(program);
+        Outcome outcome = worker.runAndCountChecks(program);
         worker.checkForRegression(outcome);
         return outcome;
     }

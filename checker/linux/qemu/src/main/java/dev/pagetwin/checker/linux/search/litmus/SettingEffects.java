@@ -116,7 +116,7 @@ final class SettingEffects {
 
     /** Checks the settings of swap and reclaim against the kernel's counters. */
     private void checkReclaim(EventCounts events, boolean meansToSwap) {
-        BooleanSupplier swapped = () -> events.inVmstat("pswpout", "pswpin");
+        BooleanSupplier swapped = () -> events.happenedInVmstat("pswpout", "pswpin");
         if (meansToSwap && !swapped.getAsBoolean()) {
             reasonsBySetting.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
         }
@@ -128,24 +128,24 @@ final class SettingEffects {
                 () -> setup.has(Arg.FILE) || (!swapIsInRam && swapped.getAsBoolean()),
                 "no I/O was asynchronous");
         markIneffectiveUnless(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
-        markIneffectiveUnless(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
+        markIneffectiveUnless(Arg.ZSWAP, () -> events.happenedInVmstat("zswpout"), "zswap stored no page");
         markIneffectiveUnless(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
         markIneffectiveUnless(
-                Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
+                Arg.MGLRU, () -> events.happenedInVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
         if (setup.is(Arg.READAHEAD, "cluster")) {
-            markIneffectiveUnless(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
+            markIneffectiveUnless(Arg.READAHEAD, () -> events.happenedInVmstat("swap_ra"), "no page was read ahead");
         } else {
             markIneffectiveUnless(
-                    Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
+                    Arg.READAHEAD, () -> events.happenedInVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
         }
     }
 
     /** Returns the text to append to "the swap device saw no I/O": the cause, or "" if the counters show none. */
     private static String whyNoIo(EventCounts events) {
-        if (events.inVmstat("swpout_zero")) {
+        if (events.happenedInVmstat("swpout_zero")) {
             return ". Linux writes no page of zeros, even with tags, so store data first";
         }
-        return events.inVmstat("zswpout") ? ", since zswap kept the pages" : "";
+        return events.happenedInVmstat("zswpout") ? ", since zswap kept the pages" : "";
     }
 
     /**
@@ -154,7 +154,7 @@ final class SettingEffects {
      */
     private boolean countsAllEnabledOrders(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
-        boolean hasShmemCounter = events.counts(order, "shmem_alloc");
+        boolean hasShmemCounter = events.hasCounterForOrder(order, "shmem_alloc");
         boolean enablesOnlyPmdOrder = order >= pmdOrder && !setup.has(Arg.SMALLER);
         return hasShmemCounter || enablesOnlyPmdOrder;
     }
@@ -170,7 +170,7 @@ final class SettingEffects {
         if (order < pmdOrder && fillsShmemFile) {
             markIneffectiveUnless(
                     Arg.ORDER,
-                    () -> events.forOrder(order, "shmem_alloc"),
+                    () -> events.happenedAtOrder(order, "shmem_alloc"),
                     "the file got no such folio. Linux applies the size to a fault, and not to fallocate or file.write");
         }
         markIneffectiveUnless(
@@ -183,9 +183,9 @@ final class SettingEffects {
     /** Whether the kernel has allocated a folio of an order. vmstat counts PMD-sized folios, and sysfs the others. */
     private static boolean hasAllocatedFolio(EventCounts events, int order, int pmdOrder) {
         if (order == pmdOrder) {
-            return events.inVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc");
+            return events.happenedInVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc");
         }
-        return events.forOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
+        return events.happenedAtOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
     }
 
     /**

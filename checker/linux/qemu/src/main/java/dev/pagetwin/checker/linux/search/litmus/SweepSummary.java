@@ -34,7 +34,7 @@ final class SweepSummary {
         }
         lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
         lines.addAll(results.describeRunsWithoutOutcome());
-        lines.addAll(results.notesOnIndirectResults());
+        lines.addAll(results.detourNotes());
         lines.addAll(phases.notes());
         return lines;
     }

@@ -199,7 +199,7 @@ public final class AddressSpace {
     }
 
     /** Returns a call with the process and the pages of a range. */
-    public static Call on(Call call, Range range) {
+    public static Call callOnRange(Call call, Range range) {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 

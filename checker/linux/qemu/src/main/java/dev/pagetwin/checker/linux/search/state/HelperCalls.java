@@ -33,7 +33,7 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
         boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
         List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
         for (Range window : space.windows().usedWindows()) {
-            observing.add(AddressSpace.on(Call.of(CallType.OBSERVE), window));
+            observing.add(AddressSpace.callOnRange(Call.of(CallType.OBSERVE), window));
         }
         if (withCounters) {
             observing.addAll(awaitIo());
@@ -70,7 +70,7 @@ record HelperCalls(AddressSpace space, Capabilities kernel) {
         if (space.memory().usesHugetlb()) {
             return evicting;
         }
-        ranges.forEach(range -> evicting.add(AddressSpace.on(Call.of(CallType.PAGEOUT), range)));
+        ranges.forEach(range -> evicting.add(AddressSpace.callOnRange(Call.of(CallType.PAGEOUT), range)));
         evicting.addAll(awaitIo());
         // MADV_PAGEOUT leaves a page in memory in two cases: in the swap cache if the I/O is asynchronous (SLOW_IO),
         // and mapped if KSM has shared it. Only a reclaim of the whole memory cgroup then removes the page.

@@ -70,7 +70,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
         int to = destination(move, range, folio);
         boolean isAnonymousMmap = call.type() == CallType.MMAP && !Mapping.mapsFile(call);
-        return AddressSpace.on(call, range)
+        return AddressSpace.callOnRange(call, range)
                 .with(Arg.OFF, isAnonymousMmap ? 0 : offset)
                 .with(Arg.TO, to);
     }

@@ -148,6 +148,6 @@ final class ReadBackCalls {
     }
 
     private static Call on(CallType type, Range range) {
-        return AddressSpace.on(Call.of(type), range);
+        return AddressSpace.callOnRange(Call.of(type), range);
     }
 }

@@ -76,7 +76,7 @@ final class StartStateBuilder {
 
     private static Call mapHalf(Call mmap, boolean lower) {
         Range pages = half(mmap.range(), lower);
-        return AddressSpace.on(mmap, pages).with(Arg.OFF, Mapping.mapsFile(mmap) ? pages.va() : 0);
+        return AddressSpace.callOnRange(mmap, pages).with(Arg.OFF, Mapping.mapsFile(mmap) ? pages.va() : 0);
     }
 
     /**
@@ -123,7 +123,7 @@ final class StartStateBuilder {
     private static List<Call> place(Move move, Range pages, AddressSpace space) {
         if (move.type().isMemoryAccess() && move.part() == Part.WHOLE) {
             return FolioWindows.accessedPages(pages).stream()
-                    .map(range -> AddressSpace.on(move.call(), range))
+                    .map(range -> AddressSpace.callOnRange(move.call(), range))
                     .toList();
         }
         return List.of(space.place(move, pages));

@@ -95,7 +95,7 @@ record PagingJob(List<Program> programs) implements Job {
     @Override
     public void run(Worker worker) {
         for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
-            Outcome patched = worker.runWhole(programs.get(i));
+            Outcome patched = worker.runAndCountChecks(programs.get(i));
             Failure failure = patched.failure();
             MeteredKernel base = worker.base();
             worker.count(Counter.CHECKED_FOR_PAGING, patched.whyAbandoned() == null ? 1 : 0);

@@ -142,11 +142,11 @@ class SweepTest {
         assertThat(split.summaryLines()).contains(note);
         assertThat(split.results().statistics().group(CounterGroup.DETOUR)).containsOnlyKeys(note);
         assertThat(whole.summaryLines()).noneMatch(line -> line.startsWith("mremap"));
-        assertThat(split.results().indirectResultsThatDifferFrom(whole.results()))
+        assertThat(split.results().detourNotesThatDifferFrom(whole.results()))
                 .containsExactly("only on the base, " + note);
-        assertThat(whole.results().indirectResultsThatDifferFrom(split.results()))
+        assertThat(whole.results().detourNotesThatDifferFrom(split.results()))
                 .containsExactly("not on the base, " + note);
-        assertThat(split.results().indirectResultsThatDifferFrom(split.results()))
+        assertThat(split.results().detourNotesThatDifferFrom(split.results()))
                 .isEmpty();
     }
 

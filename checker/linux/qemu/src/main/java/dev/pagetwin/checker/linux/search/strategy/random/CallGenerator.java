@@ -83,7 +83,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
 
     /** Returns a call on a range, with all other arguments at their defaults. */
     static Call defaultCallOn(CallType type, Range range) {
-        return AddressSpace.on(Call.of(type), range);
+        return AddressSpace.callOnRange(Call.of(type), range);
     }
 
     private RangeGenerator ranges() {

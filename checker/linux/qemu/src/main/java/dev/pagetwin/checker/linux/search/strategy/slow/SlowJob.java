@@ -67,7 +67,7 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
     }
 
     private static Outcome runWithoutLeakCheck(Worker worker, Program program) {
-        Outcome outcome = worker.runWhole(program);
+        Outcome outcome = worker.runAndCountChecks(program);
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         return outcome;
     }
