@@ -15,7 +15,7 @@ public final class TreeFiles {
     private TreeFiles() {}
 
     /** Whether an entry of the tree's top directory is part of the kernel, unlike patches, reports and build output. */
-    public static boolean isSource(Path top) {
+    public static boolean isPartOfKernel(Path top) {
         String name = Directories.name(top);
         if (!Files.isDirectory(top)) {
             return name.matches("(Makefile|Kbuild|Kconfig|localversion).*");

@@ -50,7 +50,7 @@ final class BracketNesting {
     }
 
     /** Whether an attribute has begun and not ended. This includes its keyword and its outer parentheses. */
-    boolean isReadingAttribute() {
+    boolean isAnywhereInAttribute() {
         return attributeDepth != OUTSIDE;
     }
 

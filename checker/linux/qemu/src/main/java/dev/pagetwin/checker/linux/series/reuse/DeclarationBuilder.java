@@ -169,7 +169,7 @@ final class DeclarationBuilder {
     /** Adds a token of any kind to the text. Unless it belongs to an attribute, passes it on to be analysed. */
     private void append(String token) {
         text.append(token).append(' ');
-        if (!nesting.isReadingAttribute()) {
+        if (!nesting.isAnywhereInAttribute()) {
             if (nesting.isAtTopLevel()) {
                 outline.add(token);
             }
@@ -191,7 +191,7 @@ final class DeclarationBuilder {
         // The head is the text before the body, or the whole text if there is no body.
         int finalHeadLength = headLength == 0 ? text.length() : headLength;
         // A declaration is removable if it has no effect while it is unused. An empty name means "not removable".
-        boolean affectsObjectIfUnused = hasConstructWithEffect || innerDeclarations.hasFoundExternalName();
+        boolean affectsObjectIfUnused = hasConstructWithEffect || innerDeclarations.hasFoundExternOrPrototype();
         String nameIfRemovable = affectsObjectIfUnused ? "" : outline.nameIfRemovable();
         return new Declaration(
                 text.toString(),
@@ -200,7 +200,7 @@ final class DeclarationBuilder {
                 nameIfRemovable,
                 pooledMentions,
                 definedTags,
-                outline.declaredTags(),
+                outline.tagsNamedAtTopLevel(),
                 outline.isTypeDefinition(),
                 usesCounter || counterInName,
                 new Declaration.Lines(file, firstLine, lastLine));

@@ -94,7 +94,7 @@ final class DeclarationOutline {
      * Returns each word of the outline that follows "struct", "union" or "enum". In C, merely mentioning such a tag at
      * the top level declares it for the rest of the file.
      */
-    List<String> declaredTags() {
+    List<String> tagsNamedAtTopLevel() {
         return IntStream.range(1, tokens.size())
                 .filter(i -> TAG_KEYWORDS.contains(tokens.get(i - 1)))
                 .mapToObj(tokens::get)

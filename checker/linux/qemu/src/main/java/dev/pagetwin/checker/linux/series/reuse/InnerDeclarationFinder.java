@@ -28,7 +28,7 @@ final class InnerDeclarationFinder {
     private boolean found;
 
     /** Whether the tokens so far contain such a statement. */
-    boolean hasFoundExternalName() {
+    boolean hasFoundExternOrPrototype() {
         return found;
     }
 
