@@ -68,10 +68,10 @@ public record KernelCache(Path root) {
 
     /** The xz executable for decompressing modules: the one fetched with QEMU, else the host's. */
     Path xz() {
-        Path own = root.resolve("qemu/xz");
+        Path fetched = root.resolve("qemu/xz");
         Path host = Subprocess.findOnPath("xz");
-        if (Files.isExecutable(own)) {
-            return own;
+        if (Files.isExecutable(fetched)) {
+            return fetched;
         }
         if (host == null) {
             throw new SetupException("found no xz on PATH; install the package xz-utils or xz");

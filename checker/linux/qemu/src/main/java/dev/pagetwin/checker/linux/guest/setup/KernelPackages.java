@@ -22,22 +22,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code linux-modules-X.deb}.
  */
 final class KernelPackages {
-    /** Matches a package's file name up to the release: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
-    private static final String KIND_PREFIX = "^linux-[a-z-]+?-(?=\\d)";
+    /** Matches the start of a package's file name: {@code linux-binary-} in {@code linux-binary-7.2...deb}. */
+    private static final String PREFIX_BEFORE_RELEASE = "^linux-[a-z-]+?-(?=\\d)";
 
     /** A part of a kernel. */
     enum Part {
-        IMAGE(name -> name.startsWith("vmlinuz"), List.of("binary", "binary-unsigned")),
-        MODULES(name -> name.matches(".*\\.ko(\\.\\w+)?"), List.of("modules")),
-        CONFIG(name -> name.matches("config(-\\d.*)?"), List.of("base"));
+        IMAGE(name -> name.startsWith("vmlinuz"), List.of("linux-binary", "linux-binary-unsigned")),
+        MODULES(name -> name.matches(".*\\.ko(\\.\\w+)?"), List.of("linux-modules")),
+        CONFIG(name -> name.matches("config(-\\d.*)?"), List.of("linux-base"));
 
         private final Predicate<String> fileName;
-        /** The packages that have this part of a newer kernel. The kind "base" means {@code linux-base-X.deb}. */
-        private final List<String> packageKinds;
+        /** The packages that may have this part of a newer kernel, the usual one first. */
+        private final List<String> packageNames;
 
-        Part(Predicate<String> fileName, List<String> packageKinds) {
+        Part(Predicate<String> fileName, List<String> packageNames) {
             this.fileName = fileName;
-            this.packageKinds = packageKinds;
+            this.packageNames = packageNames;
         }
 
         /** Finds a file of this part in a directory into which packages were unpacked. */
@@ -73,39 +73,39 @@ final class KernelPackages {
      * changed package gets a new directory, and does not replace files from which another run of pagetwin is booting.
      */
     static Path unpack(KernelCache cache, Path archive) {
-        Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.readBytes(archive)));
-        if (!Checksums.intact(root)) {
-            Directories.replaceAtomically(root, to -> {
+        Path unpacked = cache.ownKernelsDirectory().resolve(Digest.of(Directories.readBytes(archive)));
+        if (!Checksums.intact(unpacked)) {
+            Directories.replaceAtomically(unpacked, to -> {
                 Apt.unpack(List.of(archive), to, cache.scratch());
                 Checksums.record(to);
             });
         }
-        return root;
+        return unpacked;
     }
 
     Path image() {
-        Path root = directoryWith(Part.IMAGE);
-        if (root == null) {
+        Path unpacked = directoryWith(Part.IMAGE);
+        if (unpacked == null) {
             throw missing(Part.IMAGE, "kernel image");
         }
-        return Part.IMAGE.findIn(root).orElseThrow();
+        return Part.IMAGE.findIn(unpacked).orElseThrow();
     }
 
     /** The directory below which the modules are. Null if the kernel is a single package without modules. */
     @Nullable
     Path modules() {
-        Path root = directoryWith(Part.MODULES);
-        if (root == null && !isSinglePackage()) {
+        Path unpacked = directoryWith(Part.MODULES);
+        if (unpacked == null && !isSinglePackage()) {
             throw missing(Part.MODULES, "modules");
         }
-        return root;
+        return unpacked;
     }
 
     /** The kernel's config file, or null if no package has one. */
     @Nullable
     Path config() {
-        Path root = directoryWith(Part.CONFIG);
-        return root == null ? null : Part.CONFIG.findIn(root).orElseThrow();
+        Path unpacked = directoryWith(Part.CONFIG);
+        return unpacked == null ? null : Part.CONFIG.findIn(unpacked).orElseThrow();
     }
 
     /**
@@ -113,25 +113,31 @@ final class KernelPackages {
      * are already unpacked are tried first, and then the siblings.
      */
     private @Nullable Path directoryWith(Part part) {
-        List<Path> matching = directoryByPackage.entrySet().stream()
+        Path unpacked = findInUnpackedPackages(part);
+        return unpacked != null ? unpacked : findInSiblings(part);
+    }
+
+    private @Nullable Path findInUnpackedPackages(Part part) {
+        List<Path> packagesWithPart = directoryByPackage.entrySet().stream()
                 .filter(entry -> part.isIn(entry.getValue()))
                 .<Path>map(Map.Entry::getKey)
                 .toList();
-        if (matching.size() > 1) {
-            throw new SetupException(matching.get(1) + ": has the same part of a kernel as " + matching.get(0)
-                    + "; give one image and its modules");
+        if (packagesWithPart.size() > 1) {
+            throw new SetupException(packagesWithPart.get(1) + ": has the same part of a kernel as "
+                    + packagesWithPart.get(0) + "; give one image and its modules");
         }
-        List<Path> candidates = new ArrayList<>(matching);
-        for (String kind : part.packageKinds) {
-            Path sibling = sibling(kind);
+        return packagesWithPart.isEmpty() ? null : directoryByPackage.get(packagesWithPart.get(0));
+    }
+
+    /** Unpacks the siblings that may have a part, until one has it. */
+    private @Nullable Path findInSiblings(Part part) {
+        for (String packageName : part.packageNames) {
+            Path sibling = sibling(packageName);
             if (Files.isRegularFile(sibling)) {
-                candidates.add(sibling);
-            }
-        }
-        for (Path archive : candidates) {
-            Path root = directoryByPackage.computeIfAbsent(archive, unused -> unpack(cache, archive));
-            if (part.isIn(root)) {
-                return root;
+                Path unpacked = directoryByPackage.computeIfAbsent(sibling, unused -> unpack(cache, sibling));
+                if (part.isIn(unpacked)) {
+                    return unpacked;
+                }
             }
         }
         return null;
@@ -139,20 +145,23 @@ final class KernelPackages {
 
     /** Whether one package holds both the image and the config, as with older kernels. */
     private boolean isSinglePackage() {
-        return directoryByPackage.values().stream().anyMatch(root -> Part.IMAGE.isIn(root) && Part.CONFIG.isIn(root));
+        return directoryByPackage.values().stream()
+                .anyMatch(unpacked -> Part.IMAGE.isIn(unpacked) && Part.CONFIG.isIn(unpacked));
     }
 
-    private Path sibling(String kind) {
+    /** For {@code linux-modules}, returns the path of {@code linux-modules-X.deb}. The file need not exist. */
+    private Path sibling(String packageName) {
         return firstPackage.resolveSibling(
-                Directories.name(firstPackage).replaceFirst(KIND_PREFIX, "linux-" + kind + "-"));
+                Directories.name(firstPackage).replaceFirst(PREFIX_BEFORE_RELEASE, packageName + "-"));
     }
 
     /** The error for a part that was not found. It names the package that usually has the part. */
     private SetupException missing(Part part, String description) {
-        String kind = part.packageKinds.get(0);
-        Path sibling = sibling(kind);
-        return new SetupException(firstPackage + ": has no " + description + "; give "
-                + (Files.exists(sibling) ? "the linux-" + kind + " package" : sibling.getFileName() + " beside it or")
-                + " as another --kernel");
+        String usualPackage = part.packageNames.get(0);
+        Path sibling = sibling(usualPackage);
+        String advice = Files.exists(sibling)
+                ? "give the " + usualPackage + " package as another --kernel"
+                : "give " + sibling.getFileName() + " beside it or as another --kernel";
+        return new SetupException(firstPackage + ": has no " + description + "; " + advice);
     }
 }

@@ -9,8 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,9 +30,10 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** Copies the needed modules and their dependencies to a directory, and decompresses them there. */
     void copyNeededTo(Path to) throws IOException {
-        Map<String, Path> uncopied = byModuleName(candidates(root));
-        for (String name : neededAmong(uncopied)) {
-            copyWithDependencies(name, uncopied, to);
+        Map<String, Path> available = byModuleName(candidates(root));
+        Set<String> visited = new HashSet<>();
+        for (String name : neededAmong(available)) {
+            copyWithDependencies(name, available, visited, to);
         }
     }
 
@@ -69,16 +72,17 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         return modules.keySet().stream().filter(NEEDED.asMatchPredicate()).toList();
     }
 
-    /** Does nothing unless the module is in {@code uncopied}. Removes each module that it copies from that map. */
-    private void copyWithDependencies(String name, Map<String, Path> uncopied, Path to) throws IOException {
-        Path original = uncopied.remove(withUnderscores(name));
-        if (original == null) {
+    /** Skips a module that is not available, or was already visited. */
+    private void copyWithDependencies(String name, Map<String, Path> available, Set<String> visited, Path to)
+            throws IOException {
+        Path original = available.get(withUnderscores(name));
+        if (original == null || !visited.add(withUnderscores(name))) {
             return;
         }
         Path copy = copyAndDecompress(original, to);
         checkRelease(original, copy);
         for (String dependency : depends(Files.readAllBytes(copy))) {
-            copyWithDependencies(dependency, uncopied, to);
+            copyWithDependencies(dependency, available, visited, to);
         }
     }
 
@@ -101,26 +105,28 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** Throws unless the decompressed copy of a module was built for this release. The message names the original. */
     private void checkRelease(Path original, Path copy) {
-        String magic = modinfoField(Directories.readBytes(copy), "vermagic");
-        if (!magic.isEmpty() && !magic.startsWith(release + " ")) {
-            throw new SetupException(
-                    original + ": found a module of " + magic.replaceFirst(" .*", "") + ", expected one of " + release);
+        // The field vermagic has the release, and then build options: "6.12.0 SMP mod_unload aarch64".
+        String builtFor = modinfoField(Directories.readBytes(copy), "vermagic");
+        if (!builtFor.isEmpty() && !builtFor.startsWith(release + " ")) {
+            String otherRelease = builtFor.replaceFirst(" .*", "");
+            throw new SetupException(original + ": found a module of " + otherRelease + ", expected one of " + release);
         }
     }
 
     /** Lists the needed modules in a directory that {@link #copyNeededTo} has filled, each after its dependencies. */
     static List<Path> loadOrder(Path directory) throws IOException {
-        Map<String, Path> unlisted = byModuleName(Directories.filesBelow(directory));
-        return dependenciesFirst(neededAmong(unlisted), unlisted);
+        Map<String, Path> available = byModuleName(Directories.filesBelow(directory));
+        return dependenciesFirst(neededAmong(available), available, /* visited= */ new HashSet<>());
     }
 
-    /** Lists the named modules, each after its dependencies. Removes them from {@code unlisted}, to avoid repeats. */
-    private static List<Path> dependenciesFirst(List<String> names, Map<String, Path> unlisted) throws IOException {
+    /** Lists the named modules, each after its dependencies. Skips those that are unavailable or already visited. */
+    private static List<Path> dependenciesFirst(List<String> names, Map<String, Path> available, Set<String> visited)
+            throws IOException {
         List<Path> order = new ArrayList<>();
         for (String name : names) {
-            Path module = unlisted.remove(withUnderscores(name));
-            if (module != null) {
-                order.addAll(dependenciesFirst(depends(Files.readAllBytes(module)), unlisted));
+            Path module = available.get(withUnderscores(name));
+            if (module != null && visited.add(withUnderscores(name))) {
+                order.addAll(dependenciesFirst(depends(Files.readAllBytes(module)), available, visited));
                 order.add(module);
             }
         }

@@ -54,6 +54,7 @@ final class QemuAndCompilers {
         toolchain = null;
     }
 
+    /** From now on, uses only tools that pagetwin has fetched, and none from the environment variable PATH. */
     void ignorePath() {
         finder.ignorePath();
     }
@@ -88,12 +89,19 @@ final class QemuAndCompilers {
         }
     }
 
+    /**
+     * Throws if no sandbox works. Call this before the trial of another tool. If the sandbox failed during that trial,
+     * the tool would get the blame, and another copy of it would be fetched in vain.
+     */
+    private void requireWorkingSandbox() {
+        sandbox();
+    }
+
     /** Returns a QEMU that has passed its trial, together with its sandbox. */
     VmHost workingQemu() {
         if (qemuHost == null) {
-            // Get the sandbox and the plugin first. If one of them failed during QEMU's trial, QEMU would get the
-            // blame, and another QEMU would be fetched in vain.
-            sandbox();
+            requireWorkingSandbox();
+            // Compile the plugin before the trial too, so that QEMU is not blamed if that fails.
             GuestProgram.Binary plugin = plugin();
             Path cached = cache.qemuDirectory().resolve(Qemu.PROGRAM);
             List<Path> onPath = HostPackages.findOnPath(List.of(Qemu.PROGRAM));
@@ -116,16 +124,14 @@ final class QemuAndCompilers {
         VmHost candidate = new VmHost(
                 sandboxFor(program, cache.qemuDirectory()), program, QemuVersion.parse(version), plugin.file());
         Directories.withTemporary(cache.scratch(), work -> Qemu.trial(candidate, work));
-        // Leave the version of the executor's compiler unknown. Setup fills it in once the executor is compiled.
-        return candidate.withVersions(
-                new ToolVersions(version, ToolVersions.UNKNOWN.executorCompiler(), plugin.compiler()));
+        String executorCompiler = ToolVersions.UNKNOWN.executorCompiler(); // Setup fills this in later
+        return candidate.withVersions(new ToolVersions(version, executorCompiler, plugin.compiler()));
     }
 
     /** Returns a cross gcc that has passed its trial, together with clang and lld if {@link #llvm} is set. */
     Toolchain toolchain() {
         if (toolchain == null) {
-            // As for QEMU, get the sandbox first, so that its failure is not blamed on the compiler.
-            sandbox();
+            requireWorkingSandbox();
             Path directory = cache.compilerDirectory();
             Path cached = FetchedCompiler.gccIn(directory);
             Function<Path, Toolchain> trial = gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch());
@@ -136,19 +142,26 @@ final class QemuAndCompilers {
         return toolchain;
     }
 
-    /** Returns the executor, from the cache if possible. Otherwise compiles it with the cross compiler. */
+    /**
+     * Returns the executor. A cached build is used if the preferred cross compiler has made it, or if no cross compiler
+     * is installed. Otherwise {@link #crossGcc} builds it.
+     */
     GuestProgram.Binary executor() {
         GuestProgram.Binary binary = executor;
         if (binary == null) {
-            // A cached executor is reused if the first of these compilers has built it. If PATH is ignored, that must
-            // be the cross gcc in the cache, which crossGcc() fetches if necessary.
-            List<Path> compilers = finder.usesPath() ? Compiler.installed(cache) : List.of(crossGcc());
-            binary = GuestProgram.executor(cache).cachedOrCompiled(compilers, this::crossGcc);
+            List<Path> installed = installedCrossCompilers();
+            binary = GuestProgram.executor(cache).cachedOrCompiled(installed, /* working= */ this::crossGcc);
             executor = binary;
         }
         return binary;
     }
 
+    /** Lists the cross compilers, the preferred one first. If PATH is ignored, only the fetched one counts. */
+    private List<Path> installedCrossCompilers() {
+        return finder.usesPath() ? Compiler.installed(cache) : List.of(crossGcc());
+    }
+
+    /** Returns a cross gcc that has passed its trial. Fetches one if necessary. */
     private Path crossGcc() {
         return Path.of(toolchain().prefix() + "gcc");
     }

@@ -83,22 +83,15 @@ public final class Setup {
     public void run(List<String> kernels, @Nullable Path qemu) {
         List<KernelVersion> versions =
                 kernels.stream().map(KernelVersion::of).distinct().toList();
-        withLock(() -> {
-            fillCache(versions, qemu);
-            return Boolean.TRUE; // withLock() demands a result
-        });
+        runWithLock(() -> fetchAndLog(versions, qemu));
         downloads.reportTotal();
     }
 
-    private void fillCache(List<KernelVersion> versions, @Nullable Path qemu) {
+    private void fetchAndLog(List<KernelVersion> versions, @Nullable Path qemu) {
         if (qemu != null) {
             tools.adoptQemu(qemu);
         }
-        if (!missingPrograms.forGuests(/* needsCrossCompiler= */ true).isEmpty()) {
-            // Some program that guests need is missing, so the setup fails. The error also lists the missing programs
-            // for kernel builds, so that the user can install everything in one go.
-            MissingPrograms.requireNone(missingPrograms.forKernelBuilds());
-        }
+        requireProgramsForGuests();
         Path program = tools.workingQemu().qemu();
         for (KernelVersion version : versions) {
             KernelImage image = stockPackages.kernel(version);
@@ -109,6 +102,18 @@ public final class Setup {
         log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
         log.accept("compiler: " + tools.toolchain().prefix() + "gcc");
         log.accept("sandbox: " + (tools.sandbox().confines() ? tools.sandbox().bubblewrap() : "none"));
+    }
+
+    /**
+     * Throws if the host lacks a program that guests need. The error then also lists what kernel builds lack, so that
+     * the user can install everything in one go.
+     */
+    private void requireProgramsForGuests() {
+        List<String> missingForGuests = missingPrograms.forGuests(/* needsCrossCompiler= */ true);
+        if (!missingForGuests.isEmpty()) {
+            List<String> missingForGuestsOrBuilds = missingPrograms.forKernelBuilds();
+            MissingPrograms.requireNone(missingForGuestsOrBuilds);
+        }
     }
 
     /** A kernel that is ready to boot. */
@@ -223,6 +228,14 @@ public final class Setup {
         ToolVersions versions = qemu.versions().withExecutorCompiler(executor.compiler());
         int nodeMegabytes = megabytes + ImageFile.extraMegabytesForPageSize(image.image());
         return new VmConfig(qemu.withVersions(versions), image.image(), initramfs, nodeMegabytes);
+    }
+
+    /** Like {@link #withLock}, for work without a result. */
+    private void runWithLock(Runnable work) {
+        withLock(() -> {
+            work.run();
+            return Boolean.TRUE; // ignored
+        });
     }
 
     /** Does work while no other run can change the cache. */

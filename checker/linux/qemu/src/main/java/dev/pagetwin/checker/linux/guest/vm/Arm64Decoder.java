@@ -19,9 +19,7 @@ final class Arm64Decoder {
      */
     private static final int TAGGED_MEMORY_TYPE = 1;
 
-    /**
-     * The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11).
-     */
+    /** The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11). */
     private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
 
     /**
@@ -60,6 +58,12 @@ final class Arm64Decoder {
     private static final int OP2_VAAE1 = 3;
     private static final int OP2_VAALE1 = 7;
 
+    /** This bit of op2 is set if the TLBI's operand gives addresses. */
+    private static final int OP2_HAS_ADDRESS_BIT = 0;
+
+    /** This bit of op2 is set if the TLBI invalidates only the last level of the page table. */
+    private static final int OP2_LAST_LEVEL_BIT = 2;
+
     private Arm64Decoder() {}
 
     /**
@@ -85,8 +89,9 @@ final class Arm64Decoder {
         boolean tagged = memoryType == TAGGED_MEMORY_TYPE;
         boolean executable = !bit(bits, UXN_BIT);
         boolean writable = dirty || bit(bits, DBM_BIT);
-        // Pack the remaining attributes into one int. ATTRIBUTES leaves bit 0 free, so the PXN bit is moved there.
-        int attributes = (int) ((bits & ATTRIBUTES) | field(bits, PXN_BIT, 1));
+        // The remaining attributes must fit into an int. So PXN moves from bit 53 to bit 0, which is not in ATTRIBUTES.
+        long pxnInBitZero = field(bits, PXN_BIT, /* width= */ 1);
+        int attributes = (int) ((bits & ATTRIBUTES) | pxnInBitZero);
         return new Descriptor(
                 frame,
                 /* table= */ false,
@@ -130,8 +135,8 @@ final class Arm64Decoder {
         boolean range = crm == CRM_INNER_SHAREABLE_RANGE || crm == CRM_OUTER_SHAREABLE_RANGE || crm == CRM_LOCAL_RANGE;
         boolean local = crm >= CRM_LOCAL_RANGE; // 6 or 7
         boolean everyAsid = op2 == OP2_VMALLE1 || op2 == OP2_VAAE1 || op2 == OP2_VAALE1;
-        boolean everyAddress = op2 % 2 == 0; // VMALLE1, ASIDE1
-        boolean lastLevelOnly = op2 >= 4; // VALE1, VAALE1
+        boolean everyAddress = !bit(op2, OP2_HAS_ADDRESS_BIT);
+        boolean lastLevelOnly = bit(op2, OP2_LAST_LEVEL_BIT);
         int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> TLBI_ASID_BIT);
         if (everyAddress) {
             return new Invalidated(
@@ -145,14 +150,14 @@ final class Arm64Decoder {
         }
         TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
         return new Invalidated(
-                asid, pages.first(), pages.end(), pages.hintedPages(pageBits), lastLevelOnly, local, cpu);
+                asid, pages.first(), pages.end(), pages.pagesPerEntryAtLevel(pageBits), lastLevelOnly, local, cpu);
     }
 
     /**
      * The pages that a TLBI names, from {@code first} up to but not including {@code end}.
      *
      * <p>The operand may also name a page size, which Arm calls the translation granule. If that is not the CPU's page
-     * size, the CPU may ignore the instruction. In that case {@code end} is 0, which makes the range empty.
+     * size, the CPU may ignore the instruction, so it counts as naming no pages.
      *
      * @param level the instruction's hint of the page table level at which the address is mapped, where 3 is a PTE and
      *     2 is a PMD; 0 for no hint
@@ -172,7 +177,8 @@ final class Arm64Decoder {
             long granule = field(operand, /* lowest= */ 46, /* width= */ 2);
             // The architecture's formula for the length of a range: (NUM + 1) * 2^(5 * SCALE + 1).
             long pages = (num + 1) << (5 * scale + 1);
-            return new TlbiOperand(first, pageBitsOf(granule) == pageBits ? first + pages : 0, level);
+            TlbiOperand named = new TlbiOperand(first, first + pages, level);
+            return pageBitsOf(granule) == pageBits ? named : named.withoutPages();
         }
 
         static TlbiOperand ofAddress(long operand, int pageBits) {
@@ -184,7 +190,12 @@ final class Arm64Decoder {
                 // The instruction has no hint of page size or level.
                 return new TlbiOperand(page, page + 1, /* level= */ 0);
             }
-            return new TlbiOperand(page, pageBitsOf(granule) == pageBits ? page + 1 : 0, level);
+            TlbiOperand named = new TlbiOperand(page, page + 1, level);
+            return pageBitsOf(granule) == pageBits ? named : named.withoutPages();
+        }
+
+        private TlbiOperand withoutPages() {
+            return new TlbiOperand(first, /* end= */ 0, level);
         }
 
         /** Decodes a granule, which is 1, 2 or 3 for 4K, 16K or 64K. */
@@ -192,8 +203,8 @@ final class Arm64Decoder {
             return SHIFT_4K + 2 * (granule - 1);
         }
 
-        /** Returns how many pages an entry of the hinted level maps, or {@link Invalidated#ANY} without a hint. */
-        long hintedPages(int pageBits) {
+        /** With 4K pages, returns 1 for a PTE and 512 for a PMD. Returns {@link Invalidated#ANY} without a hint. */
+        long pagesPerEntryAtLevel(int pageBits) {
             // A table fills one page, and so has 2^bitsPerLevel entries.
             int bitsPerLevel = pageBits - DESCRIPTOR_SHIFT;
             return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * bitsPerLevel);

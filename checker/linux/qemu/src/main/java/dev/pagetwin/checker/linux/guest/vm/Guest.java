@@ -134,9 +134,9 @@ final class Guest implements AutoCloseable {
         byte[] request = RequestEncoder.request(Protocol.Request.RESTORE, snapshot.ordinal());
         if (stalledOrPanicked) {
             stalledOrPanicked = false;
-            // After a crash, restore twice to keep the guest deterministic. Which virtual CPU QEMU runs first after a
-            // restore depends on the CPU that it ran last, and a crash can happen on any CPU. The second restore starts
-            // from the same CPU as it would without a crash.
+            // An extra restore keeps the guest deterministic. The virtual CPU that QEMU runs first after a restore
+            // depends on the one that it ran last, and a crash can end on any CPU. The extra restore absorbs that
+            // difference, so that the one below starts from the same CPU as it would without a crash.
             send(request);
         }
         send(request);
@@ -169,7 +169,8 @@ final class Guest implements AutoCloseable {
      */
     Trace exchange(byte[] request, Trace trace) {
         send(request);
-        Duration limit = trace == bootTrace ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
+        boolean isBootOrWarmUp = trace == bootTrace;
+        Duration limit = isBootOrWarmUp ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
         // Killing QEMU closes the pipe, so the read ends with an IOException.
         AnswerTimer timer = AnswerTimer.start(limit, () -> sandbox.kill(qemu));
         try {
@@ -192,8 +193,8 @@ final class Guest implements AutoCloseable {
             last = receiveMessage(trace, timer);
         } while (!endsRequest(last));
         stalledOrPanicked = last == Protocol.Message.STALL || last == Protocol.Message.RESET;
-        // trace.add() has already recorded how the request ended. Keep that, and add the console output.
-        trace.finish(trace.end(), console.awaitOutputOfRequest());
+        Trace.End endFromMessages = trace.end();
+        trace.finish(endFromMessages, console.awaitOutputOfRequest());
         if (last == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();
             throw new GuestException("the guest reset itself without a panic");
@@ -215,14 +216,17 @@ final class Guest implements AutoCloseable {
         ByteBuffer header = readBytes(HEADER_BYTES);
         Protocol.Message type = MESSAGES[header.getInt()];
         int call = header.getInt();
-        int payloadBytes = Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES);
+        int payloadBytes = header.getInt();
+        if (payloadBytes < 0 || payloadBytes >= MAX_MESSAGE_BYTES) {
+            throw new IllegalArgumentException("a payload of " + payloadBytes + " bytes");
+        }
         ByteBuffer payload = readBytes(payloadBytes);
         switch (type) {
             case READY -> pageSize = payload.getInt();
             case LACKING ->
                 missingForSnapshots = StandardCharsets.US_ASCII.decode(payload).toString();
             case STOPPED -> {
-                // The user may spend any time in gdb.
+                // The guest waits for gdb, in which the user may spend any time.
                 timer.cancel();
                 onWaitForGdb.run();
             }

@@ -2,12 +2,14 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -17,7 +19,7 @@ import java.util.stream.Stream;
  *
  * <p>The plugin needs the values for two things: to read the state of pages and swap slots ({@link GuestState}), and to
  * record a <em>footprint</em>, the list of a system call's accesses to kernel memory ({@link Footprint}). If a value is
- * missing, the plugin skips the data that depends on it.
+ * missing, the plugin skips the data that depends on it. To learn what a name stands for, see {@code layout.c}.
  */
 public record Layout(Map<String, Long> values) {
     /** The empty layout of a kernel that pagetwin has not built. */
@@ -26,49 +28,68 @@ public record Layout(Map<String, Long> values) {
     /** A name (group 1), followed by a hexadecimal address (group 2) or a decimal number (group 3). */
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
-    /** The names needed for a footprint, which leaves out interrupts, the task's own memory and per-CPU data. */
+    /** With these values, the plugin keeps interrupts, the task's own memory and per-CPU data out of a footprint. */
     private static final List<String> FOOTPRINT_NAMES = List.of(
             "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
 
     /**
-     * The name for the address of a function that the page allocator calls. The plugin watches this function to see
-     * frames being freed. Otherwise it notices a frame that was freed too early only if the frame is also overwritten.
+     * A function that the page allocator calls. The plugin watches it to see frames being freed. Without its address,
+     * the plugin notices a frame that was freed too early only if the frame is also overwritten.
      */
     private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
 
-    /** The name for the mask of {@code PG_hwpoison}. The mask is 0 without {@code CONFIG_MEMORY_FAILURE}. */
+    /** The mask of {@code PG_hwpoison}, which is 0 without {@code CONFIG_MEMORY_FAILURE}. */
     private static final String POISON = "POISON_MASK";
+
+    private static final List<String> PAGE_NAMES = words(
+            // Finding the processes and their page tables.
+            "INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD",
+            // Getting from a PTE to its struct page.
+            "PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES",
+            // Reading struct page and struct folio.
+            "PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT FOLIO_MAPPING FOLIO_ORDER FOLIO_ENTIRE_MAPCOUNT FOLIO_SWAP",
+            "MAPPING_ANON PIN_BIAS",
+            // Page flags.
+            "PG_HEAD PG_LRU PG_DIRTY PG_SWAPBACKED PG_SWAPCACHE PG_EXCLUSIVE PG_TAGGED PG_TAG_LOCK");
+
+    private static final List<String> SWAP_NAMES = words(
+            // Finding the swap devices.
+            "SWAP_INFO SWAP_TYPES SWAP_SLOTS SWAP_TYPE_SHIFT",
+            // Decoding a swap entry in a PTE.
+            "PTE_TYPE_SHIFT PTE_TYPE_BITS PTE_OFFSET_SHIFT PTE_OFFSET_BITS PTE_EXCLUSIVE");
+
+    /** For kernels that keep swap counts in {@code swap_map}. */
+    private static final List<String> SWAP_MAP_NAMES = words("SWAP_MAP SWAP_CACHED SWAP_SHMEM SWAP_COUNT_MAX");
+
+    /** For kernels that keep swap counts in Linux 7's swap table. */
+    private static final List<String> SWAP_TABLE_NAMES = words(
+            "CLUSTERS CLUSTER_BYTES CLUSTER_TABLE CLUSTER_SLOTS TABLE_COUNT_SHIFT TABLE_COUNT_MAX SHMEM_SWAPLIST");
+
+    /** For walking {@code mte_pages}, the xarray with the tags of swapped pages. */
+    private static final List<String> SAVED_TAG_NAMES = words("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
 
     /** The parts of the kernel's state that the plugin can read. Each part also needs all earlier parts. */
     public enum Part {
-        PAGES("INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD"
-                + " PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT"
-                + " FOLIO_MAPPING FOLIO_ORDER FOLIO_ENTIRE_MAPCOUNT FOLIO_SWAP MAPPING_ANON PIN_BIAS PG_HEAD PG_LRU"
-                + " PG_DIRTY PG_SWAPBACKED PG_SWAPCACHE PG_EXCLUSIVE PG_TAGGED PG_TAG_LOCK"),
-        /** The first alternative is for kernels with {@code swap_map}, and the second for Linux 7's swap table. */
-        SWAP_SLOTS(
-                "SWAP_INFO SWAP_TYPES SWAP_SLOTS SWAP_TYPE_SHIFT PTE_TYPE_SHIFT PTE_TYPE_BITS PTE_OFFSET_SHIFT"
-                        + " PTE_OFFSET_BITS PTE_EXCLUSIVE",
-                "SWAP_MAP SWAP_CACHED SWAP_SHMEM SWAP_COUNT_MAX",
-                "CLUSTERS CLUSTER_BYTES CLUSTER_TABLE CLUSTER_SLOTS TABLE_COUNT_SHIFT TABLE_COUNT_MAX SHMEM_SWAPLIST"),
-        SAVED_TAGS("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
+        PAGES(PAGE_NAMES, /* alternatives= */ List.of()),
+        SWAP_SLOTS(SWAP_NAMES, /* alternatives= */ List.of(SWAP_MAP_NAMES, SWAP_TABLE_NAMES)),
+        SAVED_TAGS(SAVED_TAG_NAMES, /* alternatives= */ List.of());
 
         private final List<String> required;
-        /** Groups of names for different kernel versions. If there are any, one group must be complete. */
+        /** Further names, in one list for each kind of kernel. A kernel needs all names of only one of the lists. */
         private final List<List<String>> alternatives;
 
-        /** Each argument is a group of names, separated by spaces. */
-        Part(String required, String... alternatives) {
-            this.required = List.of(required.split(" "));
-            this.alternatives = Stream.of(alternatives)
-                    .map(names -> List.of(names.split(" ")))
-                    .toList();
+        Part(List<String> required, List<List<String>> alternatives) {
+            this.required = required;
+            this.alternatives = alternatives;
         }
 
-        /** The required group, followed by the alternatives. */
-        private List<List<String>> groups() {
+        private List<List<String>> requiredAndAlternatives() {
             return Stream.concat(Stream.of(required), alternatives.stream()).toList();
         }
+    }
+
+    private static List<String> words(String... lines) {
+        return List.of(String.join(" ", lines).split(" "));
     }
 
     /** Parses lines of {@code NAME VALUE}. The first line for a name counts, and lines of another form are ignored. */
@@ -112,44 +133,35 @@ public record Layout(Map<String, Long> values) {
         return names.stream().filter(name -> !values.containsKey(name)).toList();
     }
 
-    /** Returns all names, in the order of their values in {@link #argument}. */
+    /** Returns the text of the plugin's {@code layout} option: a hexadecimal value for each of {@link #names}. */
+    String argument() {
+        Set<String> unusable = unusableNames();
+        return names().map(name -> unusable.contains(name) ? "0" : Long.toHexString(values.getOrDefault(name, 0L)))
+                .collect(Collectors.joining(":"));
+    }
+
+    /** Returns all names, in the order in which the plugin expects their values. */
     static Stream<String> names() {
         List<String> names = new ArrayList<>();
         for (Part part : Part.values()) {
-            part.groups().forEach(names::addAll);
+            part.requiredAndAlternatives().forEach(names::addAll);
         }
-        names.addAll(namesOutsideParts());
+        names.addAll(FOOTPRINT_NAMES);
+        names.add(POISON);
+        names.add(ALLOCATOR_HOOK);
         return names.stream();
     }
 
-    private static List<String> namesOutsideParts() {
-        List<String> names = new ArrayList<>(FOOTPRINT_NAMES);
-        names.add(POISON);
-        names.add(ALLOCATOR_HOOK);
-        return names;
-    }
-
-    /**
-     * Returns the value of the plugin's {@code layout} option: all values in hexadecimal, separated by colons. A whole
-     * group is sent as zeros if one of its names is missing, or if its part cannot be read.
-     */
-    String argument() {
-        StringJoiner argument = new StringJoiner(":");
+    /** Returns the names of each part that cannot be read, and of each alternative that is incomplete. */
+    private Set<String> unusableNames() {
+        Set<String> unusable = new HashSet<>();
         for (Part part : Part.values()) {
-            for (List<String> group : part.groups()) {
-                boolean usable = missing(part).isEmpty() && missingAmong(group).isEmpty();
-                for (String name : group) {
-                    argument.add(usable ? hexOrZero(name) : "0");
+            for (List<String> names : part.requiredAndAlternatives()) {
+                if (!missing(part).isEmpty() || !missingAmong(names).isEmpty()) {
+                    unusable.addAll(names);
                 }
             }
         }
-        for (String name : namesOutsideParts()) {
-            argument.add(hexOrZero(name));
-        }
-        return argument.toString();
-    }
-
-    private String hexOrZero(String name) {
-        return Long.toHexString(values.getOrDefault(name, 0L));
+        return unusable;
     }
 }

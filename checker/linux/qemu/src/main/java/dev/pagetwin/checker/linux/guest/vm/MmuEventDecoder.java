@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.spec.monitor.ContpteRule;
+import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;
 import java.nio.ByteBuffer;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decodes what pagetwin's QEMU plugin reports about a kernel's work on page tables and TLBs. Each {@code struct event}
@@ -48,7 +50,7 @@ final class MmuEventDecoder {
     // The byte offsets of the fields of struct event. Its type is at offset 0.
     private static final int SHIFT_OFFSET = 1;
     private static final int CPU_OFFSET = 2;
-    private static final int CPUS_OFFSET = 3;
+    private static final int CPU_MASK_OFFSET = 3;
     private static final int ATOMIC_OFFSET = 4;
     private static final int BBM_LEVEL_OFFSET = 5;
     private static final int PAGE_BITS_OFFSET = 6;
@@ -67,67 +69,133 @@ final class MmuEventDecoder {
     private MmuEventDecoder() {}
 
     static MmuEvent decode(ByteBuffer bytes, int at) {
-        int pageBits = bytes.get(at + PAGE_BITS_OFFSET); // log2 of the page size
-        int shift = bytes.get(at + SHIFT_OFFSET); // log2 of the bytes that the page table entry covers
-        int cpu = bytes.get(at + CPU_OFFSET);
-        int asid = (int) bytes.getLong(at + ASID_OFFSET);
-        long thread = bytes.getLong(at + THREAD_OFFSET);
-        // The number of a virtual page, or of a frame for the events that concern frames.
-        long page = bytes.getLong(at + ADDRESS_OFFSET) >>> pageBits;
-        // The names of these three fields fit only a STORE. Each other case names what it finds in them.
-        long was = bytes.getLong(at + WAS_OFFSET);
-        long now = bytes.getLong(at + NOW_OFFSET);
-        boolean atomic = bytes.get(at + ATOMIC_OFFSET) != 0;
-        return switch (TYPES[bytes.get(at)]) {
-            case STORE -> {
-                boolean alsoReadOldEntry = atomic;
-                byte maskOfCpusThatRanAddressSpace = bytes.get(at + CPUS_OFFSET);
-                yield new MmuEvent.Stored(
-                        entry(asid, page, pageBits, shift),
-                        Arm64Decoder.descriptor(was, pageBits, shift),
-                        Arm64Decoder.descriptor(now, pageBits, shift),
-                        alsoReadOldEntry,
-                        maskOfCpusThatRanAddressSpace,
-                        thread);
-            }
-            case PLACEHOLDER -> {
-                long newEntry = now;
-                yield new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), /* set= */ newEntry != 0, thread);
-            }
-            case TLBI -> Arm64Decoder.tlbi(/* instruction= */ (int) was, /* operand= */ now, pageBits, cpu);
-            case DSB -> Arm64Decoder.dsb(/* instruction= */ (int) was, cpu);
+        RawEvent raw = new RawEvent(bytes, at);
+        return switch (raw.type) {
+            case STORE ->
+                new MmuEvent.Stored(
+                        raw.entry(),
+                        raw.oldDescriptor(),
+                        raw.newDescriptor(),
+                        raw.storeAlsoReadOldEntry(),
+                        raw.maskOfCpusThatRanAddressSpace,
+                        raw.thread);
+            case PLACEHOLDER -> new MmuEvent.Placeholder(raw.entry(), raw.newEntryIsNonEmpty(), raw.thread);
+            case TLBI -> Arm64Decoder.tlbi(raw.instruction(), raw.operand(), raw.pageBits, raw.cpu);
+            case DSB -> Arm64Decoder.dsb(raw.instruction(), raw.cpu);
             case REVOKE -> {
-                long lengthInBytes = now;
-                boolean alsoRevokesReads = atomic;
-                long end = page + pagesRoundedUp(lengthInBytes, pageBits);
-                yield new MmuEvent.Revoking(asid, page, end, alsoRevokesReads, thread);
+                long end = raw.virtualPage() + raw.revokedPages();
+                yield new MmuEvent.Revoking(raw.asid, raw.virtualPage(), end, raw.alsoRevokesReads(), raw.thread);
             }
-            case RETURN -> new MmuEvent.Returned(asid, thread, /* succeeded= */ now == 0);
-            case ORDER -> new MmuEvent.Ordered();
-            case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
-            case UNLOCK -> new MmuEvent.Unlocked(thread);
-            case END -> new MmuEvent.Ended(asid);
+            case RETURN -> new MmuEvent.Returned(raw.asid, raw.thread, raw.callSucceeded());
             case IDLE -> new MmuEvent.Idle();
-            case FILL -> new MmuEvent.Filled(page, thread);
-            case RECYCLE -> {
-                long order = now;
-                yield new MmuEvent.Recycled(page, /* frames= */ 1L << order);
-            }
-            case TAG_FILL -> new MmuEvent.TagsFilled(page, /* wholePage= */ atomic, thread);
+            case FILL -> new MmuEvent.Filled(raw.frame(), raw.thread);
+            case TAG_FILL -> new MmuEvent.TagsFilled(raw.frame(), raw.tagsFillWholePage(), raw.thread);
+            case ORDER -> new MmuEvent.Ordered();
+            case CLEAN_FOLIO -> new MmuEvent.CleanFolio(raw.frame(), raw.thread);
+            case UNLOCK -> new MmuEvent.Unlocked(raw.thread);
+            case RECYCLE -> new MmuEvent.Recycled(raw.frame(), raw.recycledFrames());
+            case END -> new MmuEvent.Ended(raw.asid);
         };
     }
 
-    /** Identifies the page table entry that starts at the virtual page {@code page}, and covers 2^shift bytes. */
-    private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
-        long pages = 1L << (shift - pageBits);
-        // The number of neighbouring entries that the contiguous bit joins at this level.
-        int entriesPerContiguousBlock = ContpteRule.blockSize(pageBits, shift);
-        return new MmuEvent.Entry(asid, page, pages, entriesPerContiguousBlock);
-    }
+    /** The fields of one {@code struct event}. */
+    private static final class RawEvent {
+        private final Event type;
+        /** The log2 of the page size. */
+        private final int pageBits;
+        /** The log2 of the bytes that the page table entry covers. */
+        private final int shift;
 
-    private static long pagesRoundedUp(long bytes, int pageBits) {
-        // A shift rounds down, so shifting the negated value rounds up.
-        return -(-bytes >> pageBits);
+        private final int cpu;
+        private final byte maskOfCpusThatRanAddressSpace;
+        private final int asid;
+        private final long thread;
+
+        // Each type of event uses these four fields in its own way. The methods below name each use.
+        private final long address;
+        private final long was;
+        private final long now;
+        private final boolean atomic;
+
+        RawEvent(ByteBuffer bytes, int at) {
+            pageBits = bytes.get(at + PAGE_BITS_OFFSET);
+            shift = bytes.get(at + SHIFT_OFFSET);
+            cpu = bytes.get(at + CPU_OFFSET);
+            maskOfCpusThatRanAddressSpace = bytes.get(at + CPU_MASK_OFFSET);
+            asid = (int) bytes.getLong(at + ASID_OFFSET);
+            thread = bytes.getLong(at + THREAD_OFFSET);
+            address = bytes.getLong(at + ADDRESS_OFFSET);
+            was = bytes.getLong(at + WAS_OFFSET);
+            now = bytes.getLong(at + NOW_OFFSET);
+            atomic = bytes.get(at + ATOMIC_OFFSET) != 0;
+            type = TYPES[bytes.get(at)];
+        }
+
+        long virtualPage() {
+            return address >>> pageBits;
+        }
+
+        long frame() {
+            return address >>> pageBits;
+        }
+
+        /** The page table entry that was written. */
+        MmuEvent.Entry entry() {
+            long pages = 1L << (shift - pageBits);
+            int entriesPerContiguousBlock = ContpteRule.blockSize(pageBits, shift);
+            return new MmuEvent.Entry(asid, virtualPage(), pages, entriesPerContiguousBlock);
+        }
+
+        @Nullable
+        Descriptor oldDescriptor() {
+            return Arm64Decoder.descriptor(was, pageBits, shift);
+        }
+
+        @Nullable
+        Descriptor newDescriptor() {
+            return Arm64Decoder.descriptor(now, pageBits, shift);
+        }
+
+        boolean storeAlsoReadOldEntry() {
+            return atomic;
+        }
+
+        boolean newEntryIsNonEmpty() {
+            return now != 0;
+        }
+
+        int instruction() {
+            return (int) was;
+        }
+
+        long operand() {
+            return now;
+        }
+
+        /** The length of the revoked range in pages, rounded up. */
+        long revokedPages() {
+            long lengthInBytes = now;
+            long wholePages = lengthInBytes >> pageBits;
+            boolean hasRemainder = (wholePages << pageBits) != lengthInBytes;
+            return hasRemainder ? wholePages + 1 : wholePages;
+        }
+
+        boolean alsoRevokesReads() {
+            return atomic;
+        }
+
+        boolean callSucceeded() {
+            return now == 0;
+        }
+
+        boolean tagsFillWholePage() {
+            return atomic;
+        }
+
+        long recycledFrames() {
+            long order = now;
+            return 1L << order;
+        }
     }
 
     /** The kernel addresses on the event's stack, innermost first. */

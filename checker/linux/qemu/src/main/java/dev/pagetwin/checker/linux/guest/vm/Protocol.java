@@ -18,6 +18,8 @@ import java.nio.ByteOrder;
  * configures the guest. To run one, Java sends {@link Request#RUN}. For each call it gets a {@link Message#RESULT}, and
  * further reports such as {@link Message#COVERAGE}. The answer ends with {@link Message#READY}.
  *
+ * <p>Instead of a test program, the guest can run a <em>command</em>: an ordinary executable that the user supplies.
+ *
  * <p>{@link ProtocolHeader} turns this class into {@code protocol.h} for the two C programs, and declares the structs
  * that the comments below name. Each enum constant is sent as its ordinal, and all numbers are little-endian.
  */
@@ -42,9 +44,9 @@ public final class Protocol {
          * the request.
          */
         WRITE,
-        /** Starts a user's program: an ordinary executable instead of a test program. See {@link Vm#startExecutable}. */
+        /** Starts a command. See {@link Vm#startExecutable}. */
         EXECUTE,
-        /** Lets the user's program run a little further. See {@link Vm#continueExecutable}. */
+        /** Lets the command run a little further. See {@link Vm#continueExecutable}. */
         PROCEED,
         /** Saves the {@link Snapshot} that the argument names. There is no answer. */
         SAVE,
@@ -63,19 +65,20 @@ public final class Protocol {
     enum Snapshot {
         /** The state after the boot. */
         INITIAL,
-        /** The state that {@link Vm#save} has saved last. */
+        /** The save point: the state that {@link Vm#save} has saved last. Unrelated to {@link Message#POINT}. */
         POINT
     }
 
     /**
-     * The types of messages from the executor to the plugin, and from the plugin to Java. On the way to Java, a message
-     * consists of its type, the index of its call, the size of its payload, and the payload. {@link TraceContents}
-     * decodes the payloads.
+     * The types of messages. A message goes to Java, unless its comment says "executor to plugin". It starts either in
+     * the plugin, or in the executor, whose messages the plugin passes on. On the way to Java, a message consists of
+     * its type, the index of its call, the size of its payload, and the payload. {@link TraceContents} decodes the
+     * payloads.
      */
     enum Message {
         /** The executor waits for a request. Carries the page size. */
         READY,
-        /** The executor asks the plugin for a {@link Setting}. */
+        /** Executor to plugin: asks for a {@link Setting}. */
         FETCH_SETTING,
         /** The kernel has refused a setting. */
         REFUSED_SETTING,
@@ -84,9 +87,9 @@ public final class Protocol {
          * with it in other threads. Java gets this message only if the program pauses there.
          */
         STEP,
-        /** The executor asks the plugin for a call of the program. */
+        /** Executor to plugin: asks for a call of the test program. */
         FETCH,
-        /** The executor tells the plugin that a call begins, and on which addresses. */
+        /** Executor to plugin: a call begins. Carries the addresses that it works on. */
         BEGIN,
         /** What a call has read from one page, or the fault that it took. */
         ACCESS,
@@ -115,9 +118,12 @@ public final class Protocol {
          * not read them, because the kernel was still changing user memory.
          */
         STATE,
-        /** A number of instructions that the guest has run, which Java adds to the total of the trace. */
+        /**
+         * A number of instructions that the guest has run, which Java adds to the total of the trace. Also executor to
+         * plugin, to ask for the current count.
+         */
         WORK,
-        /** A process of the program has ended early. Carries its wait status. */
+        /** One of the processes that run the test program has ended early. Carries its wait status. */
         DIED,
         /** The kernel makes no progress. Carries its stack. */
         STALL,
@@ -129,7 +135,7 @@ public final class Protocol {
         FAST_PATHS,
         /** The sequence number of a record of the kernel log, and its text so far. */
         LOG,
-        /** The kernel stack of a call at the moment when a racing call begins: a {@link Hooks.InterruptedStack}. */
+        /** A racing call begins. Carries the kernel stack of the other call: a {@link Hooks.InterruptedStack}. */
         ENTRY,
         /** The guest waits for gdb. */
         STOPPED,
@@ -148,10 +154,7 @@ public final class Protocol {
     /** A call that runs for this many instructions has stalled. */
     public static final int STALL_INSTRUCTIONS = 250_000_000;
 
-    /**
-     * The number of pages whose state an {@code observe} call reports. Such a call inspects a range, and samples its
-     * first page, a middle page and its last page.
-     */
+    /** An {@code observe} call reports the state of this many pages of its range: the first, a middle, the last. */
     public static final int SAMPLES = 3;
 
     /** The exit code of a guest process that gives up because the executor's own work has failed. */
@@ -165,7 +168,7 @@ public final class Protocol {
     /** The number of NUMA nodes. */
     static final int NODES = 2;
 
-    /** The size of the swap device for a hibernation image. */
+    /** The size of the swap device to which the guest hibernates. */
     static final int IMAGE_MEGABYTES = 512;
 
     /**
@@ -193,7 +196,10 @@ public final class Protocol {
 
     // Coverage and events.
 
-    /** Coverage identifies a kernel instruction by its address divided by 4, modulo this number. */
+    /**
+     * The number of kernel instructions that coverage can tell apart: 64 MB of kernel text. Coverage identifies an
+     * instruction by its address divided by 4, modulo this number.
+     */
     public static final int TEXT_INSTRUCTIONS = 1 << 24;
 
     /**
@@ -219,27 +225,21 @@ public final class Protocol {
     /** The bytes for the line that a setting writes. The text of a {@code struct error} has the same size. */
     static final int SETTING_LINE_SIZE = 800;
 
-    // A user's program: an ordinary executable that runs in the guest in place of a test program. The constants call it
-    // the "command".
+    // Commands: ordinary executables that run in place of a test program.
 
-    /**
-     * The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed
-     * by a NUL.
-     */
+    /** The initramfs file with a command's environment variables, absolute path and arguments. A NUL ends each. */
     public static final String COMMAND_FILE = "command";
 
     /** The maximum size of {@link #COMMAND_FILE} in bytes. */
     public static final int COMMAND_SIZE = 2048;
 
-    /**
-     * The initramfs file with the first part of an ext4 image. The image is the working directory of a user's program.
-     */
+    /** The initramfs file with the first part of an ext4 image. The image is a command's working directory. */
     public static final String COMMAND_DISK = "work.img";
 
     /** The full size of the ext4 image of {@link #COMMAND_DISK}. */
     public static final int COMMAND_DISK_MEGABYTES = 512;
 
-    /** The guest time that a user's program may take. */
+    /** The guest time that a command may take. */
     public static final int COMMAND_SECONDS = 300;
 
     private Protocol() {}

@@ -11,7 +11,6 @@ import dev.pagetwin.spec.monitor.ContpteRule;
 import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -23,35 +22,48 @@ import java.util.stream.Stream;
  * becomes a C enum with the same order and a prefix, so {@code Request.RUN} is {@code REQUEST_RUN}.
  */
 final class ProtocolHeader {
-    /**
-     * The payloads of requests and messages, as C declares them. Only {@code struct call} is missing here, because
-     * {@link #appendCall} generates it.
-     *
-     * <ul>
-     *   <li>{@code request}, {@code setting} and {@code call} go from Java to the guest.
-     *   <li>{@code access}, {@code result}, {@code error}, {@code point}, {@code cost} and {@code page_state} are the
-     *       payloads of the {@link Message}s with these names.
-     *   <li>{@code range} has the addresses that a call works on, for {@link Message#BEGIN}.
-     *   <li>{@code block} is a piece of kernel code that has run, for {@link Message#COVERAGE}.
-     *   <li>{@code touch} is an access to kernel memory, for {@link Message#FOOTPRINT}.
-     *   <li>{@code event} is an operation on a page table or a TLB, for {@link Message#EVENTS}.
-     *   <li>{@code frame}, {@code slot} (a swap slot) and {@code mapping} make up a {@link Message#STATE}.
-     *   <li>{@code message} is the buffer that the executor passes to the plugin.
-     * </ul>
-     */
-    private static final String STRUCTS = """
+    private static final String TYPEDEFS = """
             typedef unsigned char u8;
             typedef unsigned short u16;
             typedef unsigned int u32;
             typedef unsigned long u64;
 
 
+            """;
+
+    /**
+     * What Java sends to the guest, as {@link RequestEncoder} writes it. In a request, {@code calls} counts the calls
+     * that follow, {@code races} says whether any of them race, and {@code profile} asks the plugin to record their
+     * timing.
+     */
+    private static final String REQUEST_STRUCTS = """
             struct request { int type, calls, races, profile, argument; char path[PATH_SIZE]; };
             struct setting { char path[SETTING_PATH_SIZE], line[SETTING_LINE_SIZE]; };
+            """;
+
+    /**
+     * What the executor reports about a call. Each struct is the payload of the {@link Message} with its name, except
+     * that {@code range} belongs to {@link Message#BEGIN}. {@link Trace.Completion} explains the fields of a result.
+     */
+    private static final String EXECUTOR_REPORT_STRUCTS = """
             struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
             struct result { long value, start, end; u16 injected, hidden_error; u32 detours; };
             struct error { long value; char request[SETTING_LINE_SIZE]; };
             struct range { u64 address, size; };
+            """;
+
+    /**
+     * What the plugin sees the kernel do.
+     *
+     * <ul>
+     *   <li>{@code block}: consecutive instructions that have run, for {@link Message#COVERAGE}.
+     *   <li>{@code point}: a {@link Trace.Point}, where {@code mark} is called {@code instruction}.
+     *   <li>{@code touch}: a {@link Footprint.Touch}, which is an access to kernel memory.
+     *   <li>{@code cost}: a {@link Trace.Cost}.
+     *   <li>{@code event}: an operation on a page table or a TLB; see {@link MmuEventDecoder}.
+     * </ul>
+     */
+    private static final String PLUGIN_REPORT_STRUCTS = """
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
             struct touch { int time, section, instruction; };
@@ -60,11 +72,25 @@ final class ProtocolHeader {
             \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
             \tu64 asid, thread, address, was, now, stack[EVENT_FRAMES];
             };
+            """;
+
+    /**
+     * The state of memory. The first three structs become the records of the same names in {@link GuestState}, which
+     * explain the fields. The last one is for {@link Message#PAGE_STATES}.
+     */
+    private static final String STATE_STRUCTS = """
             struct frame { u64 pfn, flags, mapcount, references, slot; };
             struct slot { u64 entry, use, count, saved_tags; };
             struct mapping { u64 process, address, descriptor, pfn, slot, exclusive, block_folios; };
             struct page_state { long pagemap, flags, count, resident, node, order; };
 
+            """;
+
+    /**
+     * The buffer that the executor passes to the plugin. The plugin sets {@code done} once it has handled the message.
+     * The struct has 1024 bytes: 16 for the four numbers, and 1008 for the payload.
+     */
+    private static final String MESSAGE_STRUCT = """
             /* Aligned to its size, so that it lies in one page. */
             struct message {
             \tu32 type, index, size, done;
@@ -91,7 +117,13 @@ final class ProtocolHeader {
         appendConstants(text);
         appendEnums(text);
         appendCall(text);
-        return text.append(STRUCTS).toString();
+        return text.append(TYPEDEFS)
+                .append(REQUEST_STRUCTS)
+                .append(EXECUTOR_REPORT_STRUCTS)
+                .append(PLUGIN_REPORT_STRUCTS)
+                .append(STATE_STRUCTS)
+                .append(MESSAGE_STRUCT)
+                .toString();
     }
 
     private static void appendMacros(StringBuilder text) {
@@ -99,14 +131,18 @@ final class ProtocolHeader {
         text.append("#define COMMAND_DISK \"" + Protocol.COMMAND_DISK + "\"\n");
         text.append("#define COMMAND_FILE \"" + Protocol.COMMAND_FILE + "\"\n");
         text.append("#define KERNEL_PAGE_TABLES \"" + Protocol.KERNEL_PAGE_TABLES + "\"\n");
-        // CONT_PTES is the number of PTEs in a contpte block, for pages of 4K, 16K and 64K. The macro is a chain of
-        // conditions: ((page_bits) == 12 ? 16 : (page_bits) == 14 ? ... : 0).
-        text.append(IntStream.of(12, 14, 16)
-                .mapToObj(bits ->
-                        "(page_bits) == " + bits + " ? " + ContpteRule.blockSize(bits, /* shift= */ bits) + " : ")
-                .collect(Collectors.joining("", "#define CONT_PTES(page_bits) (", "0)\n")));
+        text.append("#define CONT_PTES(page_bits) ("
+                + "(page_bits) == 12 ? " + ptesPerContpteBlock(12) + " : "
+                + "(page_bits) == 14 ? " + ptesPerContpteBlock(14) + " : "
+                + "(page_bits) == 16 ? " + ptesPerContpteBlock(16) + " : "
+                + "0)\n");
     }
 
+    private static int ptesPerContpteBlock(int pageBits) {
+        return ContpteRule.blockSize(pageBits, /* shift= */ pageBits);
+    }
+
+    /** Appends the numbers that Java and C share. Each has an explicit value, so their order means nothing. */
     private static void appendConstants(StringBuilder text) {
         text.append(enumeration(
                 /* prefix= */ "",
@@ -150,6 +186,8 @@ final class ProtocolHeader {
 
     /**
      * The ordinal of the first type of call that is invisible, which means that it changes nothing a program can read.
+     * The executor takes {@code type < FIRST_INVISIBLE_CALL} to mean visible, so it relies on the order of
+     * {@link CallType}.
      */
     private static long firstInvisibleCall() {
         return Stream.of(CallType.values())

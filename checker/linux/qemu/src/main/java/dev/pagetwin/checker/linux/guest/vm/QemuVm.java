@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * repeats the requests that led to the state. That works because the guest is deterministic.
  */
 final class QemuVm implements Vm {
-    /** A program that has paused after {@code calls} calls, and its trace so far. */
-    private record Pause(Program program, int calls, Trace trace) {
+    /** A program that has paused after its first {@code callsDone} calls, and its trace so far. */
+    private record Pause(Program program, int callsDone, Trace trace) {
         /**
          * Whether a program has the same setup, and starts with the calls that have already run. Also, either both
          * programs must have racing calls or neither, because the guest is told that only when a program starts.
@@ -28,8 +28,8 @@ final class QemuVm implements Vm {
         boolean isContinuedBy(Program next) {
             return next.setup().equals(program.setup())
                     && next.uses(Arg.RACE) == program.uses(Arg.RACE)
-                    && next.calls().size() >= calls
-                    && next.calls().subList(0, calls).equals(program.calls().subList(0, calls));
+                    && next.calls().size() >= callsDone
+                    && next.calls().subList(0, callsDone).equals(program.calls().subList(0, callsDone));
         }
     }
 
@@ -44,9 +44,16 @@ final class QemuVm implements Vm {
     private record ReachedState(
             @Nullable ReachedState before,
             byte[] request,
-            @Nullable Pause pause) {}
+            @Nullable Pause pause) {
+        ReachedState withPause(Pause newPause) {
+            return new ReachedState(before, request, newPause);
+        }
+    }
 
     private static final ReachedState INITIAL = new ReachedState(/* before= */ null, new byte[0], /* pause= */ null);
+
+    /** The plugin's snapshot that holds {@link #savedState}, unless that is the initial state. */
+    private static final Snapshot SNAPSHOT_OF_SAVED_STATE = Snapshot.POINT;
 
     private final VmConfig config;
     /** Why this VM must boot again to return to a state; null if snapshots work. */
@@ -82,10 +89,9 @@ final class QemuVm implements Vm {
 
     @Override
     public void save() {
-        // The plugin keeps two snapshots: INITIAL for the state after the boot, and POINT for the saved state. No new
-        // snapshot is needed if the guest is in one of these two states.
-        if (hasSnapshots() && state != savedState && state != INITIAL) {
-            guest.send(RequestEncoder.request(Request.SAVE, Snapshot.POINT.ordinal()));
+        boolean alreadyHasSnapshot = state == savedState || state == INITIAL;
+        if (hasSnapshots() && !alreadyHasSnapshot) {
+            guest.send(RequestEncoder.request(Request.SAVE, SNAPSHOT_OF_SAVED_STATE.ordinal()));
         }
         savedState = state;
     }
@@ -97,7 +103,7 @@ final class QemuVm implements Vm {
         }
         state = savedState;
         if (hasSnapshots()) {
-            guest.restore(savedState == INITIAL ? Snapshot.INITIAL : Snapshot.POINT);
+            guest.restore(savedState == INITIAL ? Snapshot.INITIAL : SNAPSHOT_OF_SAVED_STATE);
             return;
         }
         rebootAndReplay();
@@ -134,41 +140,40 @@ final class QemuVm implements Vm {
     }
 
     /**
-     * Runs a program, or continues the paused program, and pauses it after its first {@code calls} calls.
+     * Runs a program, or continues the paused program, and pauses it after its first {@code callCount} calls.
      *
      * @param profile whether to record the moments in each call at which a racing call could start
      * @throws IllegalArgumentException if those calls have already run, if the pause would fall inside a race, or if
      *     the program does not continue the paused program
      */
     @Override
-    public Trace runTo(Program program, int calls, boolean profile) {
+    public Trace runTo(Program program, int callCount, boolean profile) {
         Pause earlier = state.pause();
-        boolean alreadyPassed = earlier != null && calls <= earlier.calls();
-        if (alreadyPassed || !canPauseAfter(program, calls)) {
-            throw new IllegalArgumentException("found call " + calls + ", expected the end of a later step");
+        boolean alreadyPassed = earlier != null && callCount <= earlier.callsDone();
+        if (alreadyPassed || !isEndOfStep(program, callCount)) {
+            throw new IllegalArgumentException("found call " + callCount + ", expected the end of a later step");
         }
-        // Calls are numbered from 1, and the request names the call before which to pause.
-        int nextCall = calls + 1;
-        Trace trace = recordAndExchange(RequestEncoder.run(program, profile, nextCall), traceSoFar(program));
+        int pauseBeforeCall = callCount + 1; // calls are numbered from 1
+        byte[] request = RequestEncoder.run(program, profile, pauseBeforeCall);
+        Trace trace = recordAndExchange(request, traceSoFar(program));
         if (trace.end() == Trace.End.PAUSED) {
-            // recordAndExchange() has recorded the new state. Add the pause to that state.
-            state = new ReachedState(state.before(), state.request(), new Pause(program, calls, trace));
+            state = state.withPause(new Pause(program, callCount, trace));
         }
         return trace;
     }
 
     /**
-     * Whether the program can pause after this many calls, which it cannot do inside a race. A call's argument
-     * {@link Arg#RACE} says how many of the following calls race with it.
+     * Whether the first {@code callCount} calls make up whole steps. A <em>step</em> is one call, together with the
+     * following calls that race with it. If the first call races with the next two, the first step ends after 3 calls,
+     * and the program cannot pause after 1 or 2.
      */
-    private static boolean canPauseAfter(Program program, int calls) {
-        // Advance by one call and its racing calls at a time. If the first call races with the next two, "end" goes
-        // from 0 to 3, so the program cannot pause after 1 or 2 calls.
-        int end = 0;
-        while (end < Math.min(calls, program.calls().size())) {
-            end += 1 + program.calls().get(end).get(Arg.RACE);
+    private static boolean isEndOfStep(Program program, int callCount) {
+        int callsInWholeSteps = 0;
+        while (callsInWholeSteps < Math.min(callCount, program.calls().size())) {
+            int racingCalls = program.calls().get(callsInWholeSteps).get(Arg.RACE);
+            callsInWholeSteps += 1 + racingCalls;
         }
-        return end == calls;
+        return callsInWholeSteps == callCount;
     }
 
     /**
@@ -214,8 +219,7 @@ final class QemuVm implements Vm {
 
     @Override
     public Trace continueExecutable() {
-        // This lets an ordinary executable, started by execute(), run further. No caller saves the VM while such an
-        // executable runs, so this request is never replayed and need not be recorded.
+        // No caller saves the VM while an executable runs, so this request is never replayed and need not be recorded.
         return guest.exchange(RequestEncoder.request(Request.PROCEED), new Trace());
     }
 

@@ -45,7 +45,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * @throws BadInput with the compiler's error, or if a file or a library is missing
      */
     public byte[] build(UserProgram program) {
-        // programArchive() starts an archive with one file, the disk image for the program's working directory. Then
+        // The archive starts with one file, the disk image for the program's working directory. Then
         // add the directories bin and lib.
         Cpio archive = setup.programArchive().directory("bin").directory("lib");
         String pathInGuest = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
