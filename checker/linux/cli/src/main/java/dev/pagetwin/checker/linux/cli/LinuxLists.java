@@ -103,7 +103,7 @@ final class LinuxLists {
     }
 
     private static String kernelLine(KernelCache cache, KernelImage kernel) {
-        return kernel.name() + "  " + kernel.release() + "  " + cache.size(kernel);
+        return kernel.name() + "  " + kernel.release() + "  " + cache.formattedSize(kernel);
     }
 
     private record BuildJson(String directory, String description, long bytes) {

@@ -129,7 +129,7 @@ final class SetupCommand extends Command {
             Setup setup = host.setup(cacheOptions.cache(), this::printLine, progress, stop());
             Setup fetcher = fetchTools ? setup.ignoringPath() : setup;
             // With --tree, only the tools are fetched here, and no kernel image.
-            fetcher.run(treeDirectory == null ? wanted : List.of(), qemu);
+            fetcher.fillCache(treeDirectory == null ? wanted : List.of(), qemu);
             if (treeDirectory != null) {
                 String wantedVersion = kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0);
                 // An empty list of directories unpacks the whole tree.

@@ -53,11 +53,11 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
     }
 
     /** Returns a sandbox that can also read these paths. Paths that do not exist are left out. */
-    public Sandbox reading(Path... paths) {
+    public Sandbox withReadable(Path... paths) {
         return new Sandbox(bubblewrap, plus(readable, paths), writable);
     }
 
-    public Sandbox writing(Path... directories) {
+    public Sandbox withWritable(Path... directories) {
         return new Sandbox(bubblewrap, readable, plus(writable, directories));
     }
 
@@ -71,8 +71,8 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
      * Returns a sandbox that can also run this program, even if it is installed outside the system's directories. If
      * the path is a symbolic link, the directories of both the link and its target become readable.
      */
-    public Sandbox running(Path program) {
-        return reading(Stream.of(program, real(program))
+    public Sandbox withProgram(Path program) {
+        return withReadable(Stream.of(program, real(program))
                 .flatMap(Sandbox::directoriesNeededBy)
                 .filter(Sandbox::shouldExpose)
                 .toArray(Path[]::new));

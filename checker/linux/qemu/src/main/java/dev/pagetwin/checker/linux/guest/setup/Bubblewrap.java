@@ -58,7 +58,7 @@ final class Bubblewrap {
             Path own = Files.createDirectory(directory.resolve("own"));
             Path input = Files.createDirectory(directory.resolve("input"));
             String script = "echo >../input/marker; echo >../marker; echo >marker";
-            new Subprocess(sandbox.reading(input).writing(own).wrap(List.of("sh", "-c", script)))
+            new Subprocess(sandbox.withReadable(input).withWritable(own).wrap(List.of("sh", "-c", script)))
                     .inDirectory(own)
                     .run(scratch, Duration.ofMinutes(1))
                     .outputOrThrow(program + ": ");

@@ -93,7 +93,7 @@ final class Compiler {
         Directories.withTemporary(scratch, directory -> {
             List<String> command =
                     List.of("sh", "-ec", TRIAL_SCRIPT, prefix, Toolchain.FLAGS, String.join(" ", FREESTANDING_OPTIONS));
-            new Subprocess(sandbox.writing(directory).wrap(command))
+            new Subprocess(sandbox.withWritable(directory).wrap(command))
                     .inDirectory(directory)
                     .run(scratch, TIMEOUT)
                     .outputOrThrow(gcc + ": cannot build a kernel, ");

@@ -51,8 +51,8 @@ public record KernelCache(Path root) {
     }
 
     /** The formatted size of a stock kernel and its modules. */
-    public String size(KernelImage stock) {
-        return Directories.megabytes(Directories.totalBytes(directoryOf(stock.name())));
+    public String formattedSize(KernelImage stock) {
+        return Directories.megabytes(Directories.totalBytes(stockKernelDirectory(stock.name())));
     }
 
     /**
@@ -61,7 +61,7 @@ public record KernelCache(Path root) {
      * @throws SetupException if the cache does not have it
      */
     public KernelImage kernel(String name) {
-        Path directory = directoryOf(name);
+        Path directory = stockKernelDirectory(name);
         String release = Directories.readLatin1(directory.resolve("release")).strip();
         return new KernelImage(name, release, directory.resolve("Image"), directory.resolve("lib/modules/" + release));
     }
@@ -128,7 +128,7 @@ public record KernelCache(Path root) {
         return root.resolve("qemu");
     }
 
-    Path directoryOf(String kernel) {
+    Path stockKernelDirectory(String kernel) {
         return root.resolve("kernels").resolve(kernel);
     }
 

@@ -76,10 +76,10 @@ public record Llvm(String variable, Path clang, Path lld) {
      */
     Toolchain combinedWith(Toolchain gnu, Path scratch) {
         // Extend the sandbox by the files that clang and lld need to run.
-        Sandbox sandbox = gnu.sandbox().running(clang).running(lld);
+        Sandbox sandbox = gnu.sandbox().withProgram(clang).withProgram(lld);
         Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TEST_SCRIPT, clang.toString(), lld.toString());
-            new Subprocess(sandbox.writing(directory).wrap(command))
+            new Subprocess(sandbox.withWritable(directory).wrap(command))
                     .inDirectory(directory)
                     .run(scratch, Duration.ofMinutes(5))
                     .outputOrThrow("LLVM=" + variable + ": cannot build a kernel, ");

@@ -81,7 +81,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         }
         Path copy = copyAndDecompress(original, to);
         checkRelease(original, copy);
-        for (String dependency : depends(Files.readAllBytes(copy))) {
+        for (String dependency : dependenciesOf(Files.readAllBytes(copy))) {
             copyWithDependencies(dependency, available, visited, to);
         }
     }
@@ -126,7 +126,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         for (String name : names) {
             Path module = available.get(withUnderscores(name));
             if (module != null && visited.add(withUnderscores(name))) {
-                order.addAll(dependenciesFirst(depends(Files.readAllBytes(module)), available, visited));
+                order.addAll(dependenciesFirst(dependenciesOf(Files.readAllBytes(module)), available, visited));
                 order.add(module);
             }
         }
@@ -134,7 +134,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
     }
 
     /** The dependencies in a module's modinfo; empty if it lists none. */
-    static List<String> depends(byte[] module) {
+    static List<String> dependenciesOf(byte[] module) {
         String names = modinfoField(module, "depends");
         return names.isEmpty() ? List.of() : List.of(names.split(","));
     }

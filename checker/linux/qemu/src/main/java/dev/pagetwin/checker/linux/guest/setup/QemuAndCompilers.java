@@ -185,6 +185,6 @@ final class QemuAndCompilers {
     private Sandbox sandboxFor(Path program, Path cacheDirectory) {
         // A link in the cache points to the user's own program, which needs files of the host.
         boolean wasFetched = program.startsWith(cacheDirectory) && !Files.isSymbolicLink(program);
-        return wasFetched ? sandbox().reading(cacheDirectory) : sandbox().running(program);
+        return wasFetched ? sandbox().withReadable(cacheDirectory) : sandbox().withProgram(program);
     }
 }

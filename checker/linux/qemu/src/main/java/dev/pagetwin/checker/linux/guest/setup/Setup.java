@@ -80,7 +80,7 @@ public final class Setup {
      * @param qemu a QEMU executable to use instead of Debian's, or null
      * @throws SetupException if a tool or a kernel cannot be had
      */
-    public void run(List<String> kernels, @Nullable Path qemu) {
+    public void fillCache(List<String> kernels, @Nullable Path qemu) {
         List<KernelVersion> versions =
                 kernels.stream().map(KernelVersion::of).distinct().toList();
         runWithLock(() -> fetchAndLog(versions, qemu));
@@ -152,7 +152,7 @@ public final class Setup {
      *
      * @throws SetupException if QEMU, the plugin or the executor cannot be had
      */
-    public VmConfig vm(KernelImage image, int megabytes) {
+    public VmConfig configureGuest(KernelImage image, int megabytes) {
         return withLock(() -> guestFor(image, megabytes));
     }
 
@@ -185,7 +185,7 @@ public final class Setup {
      *
      * @throws SetupException if mke2fs fails
      */
-    public Cpio programArchive() {
+    public Cpio newArchiveWithWorkDisk() {
         return withLock(new GuestFiles(cache)::archiveWithWorkDisk);
     }
 

@@ -27,7 +27,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
         // For example "6.12", "6.12-16k" or "newest".
         String requestedName = wanted.version() + wanted.pageSizeSuffix();
         for (KernelImage image : cache.kernels()) {
-            Path directory = cache.directoryOf(image.name());
+            Path directory = cache.stockKernelDirectory(image.name());
             // A kernel that was fetched as "newest" is cached under its version number. An empty marker file called
             // "newest" in its directory identifies it.
             boolean isRequested = image.name().equals(requestedName) || Files.exists(directory.resolve(requestedName));
@@ -57,7 +57,7 @@ record StockPackages(KernelCache cache, DebianDownloads downloads, Consumer<Stri
             // This marker file lets a later run find the kernel that "newest" stood for, even offline.
             Files.createFile(destination.resolve(requestedName));
         };
-        downloads.report("kernel " + name, apt.fetchExactly(parts, cache.directoryOf(name), picker));
+        downloads.report("kernel " + name, apt.fetchExactly(parts, cache.stockKernelDirectory(name), picker));
         return cache.kernel(name);
     }
 

@@ -77,7 +77,7 @@ public record Toolchain(
 
     /** The command line of {@link #run}. */
     public List<String> command(Path directory, String tool, String... arguments) {
-        return sandbox.reading(directory)
+        return sandbox.withReadable(directory)
                 .wrap(Stream.concat(Stream.of(prefix + tool), Stream.of(arguments))
                         .toList());
     }

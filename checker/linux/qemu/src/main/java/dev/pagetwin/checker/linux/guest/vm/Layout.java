@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * Tells pagetwin's QEMU plugin where one kernel build keeps its data: addresses of variables, offsets of fields, and
  * constants. Each value has a name. For example, {@code TASK_MM} is the offset of {@code mm} in {@code task_struct}.
- * pagetwin gets the values by compiling {@code layout.c} against the kernel, and {@link #argument} passes them on.
+ * pagetwin gets the values by compiling {@code layout.c} against the kernel, and {@link #pluginOption} passes them on.
  *
  * <p>The plugin needs the values for two things: to read the state of pages and swap slots ({@link GuestState}), and to
  * record a <em>footprint</em>, the list of a system call's accesses to kernel memory ({@link Footprint}). If a value is
@@ -134,7 +134,7 @@ public record Layout(Map<String, Long> values) {
     }
 
     /** Returns the text of the plugin's {@code layout} option: a hexadecimal value for each of {@link #names}. */
-    String argument() {
+    String pluginOption() {
         Set<String> unusable = unusableNames();
         return names().map(name -> unusable.contains(name) ? "0" : Long.toHexString(values.getOrDefault(name, 0L)))
                 .collect(Collectors.joining(":"));

@@ -47,7 +47,7 @@ final class QemuCommand {
         // The layout says where the kernel keeps its data structures. The plugin needs it to monitor the kernel's pages
         // and page tables, and to record footprints, which list the kernel memory that each system call accesses.
         if (guest.isMonitored() || guest.footprints()) {
-            options.add("layout=" + guest.layout().argument());
+            options.add("layout=" + guest.layout().pluginOption());
         }
         // The fast paths are code in the plugin that speeds up QEMU's translator.
         if (guest.host().qemuVersion().hasFastPaths() && !guest.parameters().contains(VmConfig.NO_FAST_PATHS)) {

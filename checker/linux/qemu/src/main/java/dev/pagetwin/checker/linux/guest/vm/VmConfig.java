@@ -133,7 +133,7 @@ public record VmConfig(
     public VmConfig withGdb(Path socket) {
         String device = "socket,id=gdb,server=on,wait=off,path=" + QemuCommand.escape(socket);
         VmHost hostWithGdbSocket = new VmHost(
-                host.sandbox().writing(Directories.parent(socket)),
+                host.sandbox().withWritable(Directories.parent(socket)),
                 host.qemu(),
                 host.qemuVersion(),
                 host.plugin(),
@@ -242,7 +242,7 @@ public record VmConfig(
 
     /** Returns QEMU's command line, wrapped in the command that starts the sandbox. */
     public List<String> confinedCommand() {
-        return host.sandbox().reading(host.plugin(), image, initramfs).wrap(command());
+        return host.sandbox().withReadable(host.plugin(), image, initramfs).wrap(command());
     }
 
     /** Returns QEMU's command line. */

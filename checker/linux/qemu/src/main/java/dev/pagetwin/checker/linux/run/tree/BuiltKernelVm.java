@@ -36,7 +36,7 @@ final class BuiltKernelVm {
         // KASAN's quarantine holds on to freed slab objects, so pagetwin's leak check would count them as leaked.
         // "slub_debug=-" turns slab debugging off, and with it the check for slab leaks.
         String slabParameter = hasSoftwareKasan(config) ? "slub_debug=- " : "";
-        VmConfig vm = target.setup().vm(image, megabytes + memory.cmaMegabytes());
+        VmConfig vm = target.setup().configureGuest(image, megabytes + memory.cmaMegabytes());
         return vm.withParameters(slabParameter
                         + memory.parameters(vm.megabytes())
                         + target.request().append())

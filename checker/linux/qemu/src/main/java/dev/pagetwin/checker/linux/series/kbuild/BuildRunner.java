@@ -174,14 +174,14 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         command.addAll(workspace.writerLock().commandPrefix());
         command.addAll(program);
         return tools.sandbox()
-                .reading(
+                .withReadable(
                         workspace.source(),
                         workspace.fragment(),
                         workspace.writerLock().file())
-                .reading(Make.RESOURCES.stream()
+                .withReadable(Make.RESOURCES.stream()
                         .map(workspace.directory()::resolve)
                         .toArray(Path[]::new))
-                .writing(workspace.objects(), workspace.precompiled())
+                .withWritable(workspace.objects(), workspace.precompiled())
                 .wrap(command);
     }
 

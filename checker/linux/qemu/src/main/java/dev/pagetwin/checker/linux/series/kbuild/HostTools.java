@@ -34,7 +34,7 @@ public final class HostTools {
         Sandbox withTools = visibleIn(sandbox);
         Directories.withTemporary(scratch, directory -> {
             Subprocess.Result result = new Subprocess(
-                            withTools.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
+                            withTools.withWritable(directory).wrap(List.of("sh", "-ec", TRIAL)))
                     .inDirectory(directory)
                     .run(directory, Duration.ofMinutes(5));
             if (!result.succeeded()) {
@@ -51,7 +51,7 @@ public final class HostTools {
         for (String name : HostPackages.KBUILD) {
             Path program = Subprocess.findOnPath(name);
             if (program != null) {
-                withTools = withTools.running(program);
+                withTools = withTools.withProgram(program);
             }
         }
         return withTools;

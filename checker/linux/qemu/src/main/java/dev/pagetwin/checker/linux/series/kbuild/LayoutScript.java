@@ -53,12 +53,12 @@ record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
                 workspace.source().toString(),
                 scriptCache.toString()));
         Sandbox sandbox = tools.sandbox()
-                .reading(
+                .withReadable(
                         workspace.source(),
                         workspace.objects(),
                         make.commandLines().compilerWrapper(),
                         workspace.writerLock().file())
-                .writing(workspace.recordedSubMakes());
+                .withWritable(workspace.recordedSubMakes());
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .inDirectory(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));

@@ -26,9 +26,9 @@ public final class FakeCache {
     /** The same with the text of the image, for a {@code FakeVmServer}. */
     public static void fill(Path root, String image) throws IOException {
         KernelCache cache = KernelCache.at(root);
-        Output.write(cache.directoryOf("6.12").resolve("release"), "6.12.0");
-        Output.write(cache.directoryOf("6.12").resolve("Image"), image);
-        Checksums.record(cache.directoryOf("6.12"));
+        Output.write(cache.stockKernelDirectory("6.12").resolve("release"), "6.12.0");
+        Output.write(cache.stockKernelDirectory("6.12").resolve("Image"), image);
+        Checksums.record(cache.stockKernelDirectory("6.12"));
         withQemu(
                 root,
                 "echo $$ >>\"${0%/*}/../pids\"",

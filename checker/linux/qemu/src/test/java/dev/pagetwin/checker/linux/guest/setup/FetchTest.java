@@ -71,10 +71,10 @@ class FetchTest {
 
     @Test
     void readsModuleDependencies() {
-        assertThat(Modules.depends(bytes("x\0name=zram\0depends=zsmalloc,lz4-x\0more")))
+        assertThat(Modules.dependenciesOf(bytes("x\0name=zram\0depends=zsmalloc,lz4-x\0more")))
                 .containsExactly("zsmalloc", "lz4-x");
-        assertThat(Modules.depends(bytes("x\0depends=\0more"))).isEmpty();
-        assertThat(Modules.depends(bytes("x\0softdepends=a\0more"))).isEmpty();
+        assertThat(Modules.dependenciesOf(bytes("x\0depends=\0more"))).isEmpty();
+        assertThat(Modules.dependenciesOf(bytes("x\0softdepends=a\0more"))).isEmpty();
     }
 
     @Test

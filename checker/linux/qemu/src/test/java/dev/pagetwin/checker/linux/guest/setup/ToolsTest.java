@@ -143,7 +143,7 @@ class ToolsTest {
     @Test
     void qemuReadsItsOwnFilesAndWritesNothing() throws IOException {
         Path secret = Files.writeString(temp.resolve("secret"), "secret");
-        Path image = cache.directoryOf("6.12").resolve("Image");
+        Path image = cache.stockKernelDirectory("6.12").resolve("Image");
         script(
                 cache.qemuDirectory().resolve(Qemu.PROGRAM),
                 "echo version 10.0 plugin",
@@ -163,10 +163,10 @@ class ToolsTest {
     @Test
     void aProgramInTheHomeDirectoryOpensOnlyItsInstallation() {
         Path home = Path.of(System.getenv("HOME"));
-        assertThat(Sandbox.NONE.running(home.resolve(".local/bin/qemu")).readable())
+        assertThat(Sandbox.NONE.withProgram(home.resolve(".local/bin/qemu")).readable())
                 .contains(home.resolve(".local/bin"), home.resolve(".local/lib"))
                 .noneMatch(home.resolve(".local/share/keyrings")::startsWith);
-        assertThat(Sandbox.NONE.running(home.resolve("qemu")).readable()).doesNotContain(home);
+        assertThat(Sandbox.NONE.withProgram(home.resolve("qemu")).readable()).doesNotContain(home);
     }
 
     @Test
@@ -181,7 +181,7 @@ class ToolsTest {
 
     @Test
     void aDamagedStockImageIsFetchedAgain() throws IOException {
-        Files.writeString(cache.directoryOf("6.12").resolve("Image"), "not a kennel");
+        Files.writeString(cache.stockKernelDirectory("6.12").resolve("Image"), "not a kennel");
         assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
         assertThat(messages).containsExactly("kernel 6.12: the cached copy is damaged or outdated");

@@ -16,7 +16,7 @@ class LayoutTest {
     }
 
     private static String passed(Layout layout, String name) {
-        return layout.argument().split(":")[Layout.names().toList().indexOf(name)];
+        return layout.pluginOption().split(":")[Layout.names().toList().indexOf(name)];
     }
 
     @Test

@@ -47,7 +47,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     public byte[] build(UserProgram program) {
         // The archive starts with one file, the disk image for the program's working directory. Then
         // add the directories bin and lib.
-        Cpio archive = setup.programArchive().directory("bin").directory("lib");
+        Cpio archive = setup.newArchiveWithWorkDisk().directory("bin").directory("lib");
         String pathInGuest = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache cache = new BuildCache(setup.cache().root())) {
             // Get a place for temporary directories, in the cache's TRASH area. The lease protects it from eviction.

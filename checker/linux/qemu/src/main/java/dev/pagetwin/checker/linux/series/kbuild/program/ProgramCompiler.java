@@ -192,7 +192,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
                 /* max= */ 0);
         // The script may run the compiler and the host's tools, read the libc and the headers, and write only to work.
         Sandbox sandbox =
-                HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
+                HostTools.visibleIn(tools.sandbox()).withReadable(libc, headers).withWritable(work);
         // The second "sh" is the script's $0, and its arguments follow.
         List<String> command = new ArrayList<>(List.of(
                 "sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step.argument));
