@@ -27,7 +27,7 @@ final class DiffListing {
     /**
      * A line of the diff. The template reads the components by name.
      *
-     * @param look the CSS class
+     * @param look the row's CSS class, such as {@code deleted} or {@code untested}
      * @param anchor in the first line of a hunk, the id to which links to the hunk point; empty in other lines
      */
     record DiffRow(String look, String anchor, String text) {}
@@ -44,7 +44,8 @@ final class DiffListing {
         for (HunkCoverage coverage : hunks) {
             Series.Hunk hunk = coverage.hunk();
             // Show CONTEXT_LINES after the previous hunk and before this one. Replace the lines between these by a row
-            // such as "12 unchanged lines", unless that would hide only a single line.
+            // such as "12 unchanged lines", unless that would hide only a single line. Nothing is hidden before the
+            // first hunk, since the listing starts at most CONTEXT_LINES before it.
             int hiddenLines = hunk.newFirst() - nextLine - 2 * CONTEXT_LINES;
             if (hiddenLines > 1) {
                 rows.addAll(contextRows(nextLine, nextLine + CONTEXT_LINES, after));
@@ -76,11 +77,8 @@ final class DiffListing {
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             rows.add(addedRow(coverage, line, after));
         }
-        // Deleted lines can be measured only on the unpatched kernel. If that was not done for a hunk that only deletes
-        // code, its coverage has a neighbouring line in their place. An extra row shows whether that neighbour ran.
-        boolean measuresNeighbour =
-                coverage.onlyDeletes() && coverage.lines().stream().anyMatch(line -> !line.deleted());
-        if (measuresNeighbour) {
+        if (hasOnlyCoverageOfSurroundings(coverage)) {
+            // A remark such as "^ surrounding code ran". The caret points up, at the deleted lines.
             rows.add(new DiffRow(cssClassOfLeastTestedLine(coverage), /* anchor= */ "", "^ " + coverage.text()));
         }
         if (!rows.isEmpty()) {
@@ -89,6 +87,14 @@ final class DiffListing {
             rows.set(0, new DiffRow(first.look(), anchor(coverage), first.text()));
         }
         return rows;
+    }
+
+    /**
+     * Deleted lines can run only on the unpatched kernel. If a hunk only deletes code and was not measured there, all
+     * that we know is whether the code around the deletion ran on the patched kernel.
+     */
+    private static boolean hasOnlyCoverageOfSurroundings(HunkCoverage coverage) {
+        return coverage.onlyDeletes() && coverage.lines().stream().anyMatch(line -> !line.deleted());
     }
 
     private static DiffRow deletedRow(HunkCoverage coverage, int number, List<String> file) {
@@ -102,7 +108,7 @@ final class DiffListing {
 
     private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {
         for (ChangedLine line : coverage.lines()) {
-            // If the hunk only deletes code, a measured line that is not deleted is just a neighbour, and gets no
+            // If the hunk only deletes code, a line that is not deleted stands for the code around it, and has no
             // label.
             if (line.number() == number && !line.deleted() && !coverage.onlyDeletes()) {
                 return row(cssClass(line.status()), line.status().text(), number, "+", file);

@@ -74,9 +74,10 @@ final class Btf {
                     + switch (kind) {
                         case INT, VARIABLE, DECLARATION_TAG -> Integer.BYTES;
                         case ARRAY -> 3 * Integer.BYTES;
-                        // The items of the other kinds here happen to be as large as a member or an enumerator.
-                        case STRUCT, UNION, SECTION, ENUM64 -> count * MEMBER_BYTES;
-                        case ENUM, PROTOTYPE -> count * ENUMERATOR_BYTES;
+                        case STRUCT, UNION -> count * MEMBER_BYTES;
+                        case ENUM -> count * ENUMERATOR_BYTES;
+                        case SECTION, ENUM64 -> count * 3 * Integer.BYTES;
+                        case PROTOTYPE -> count * 2 * Integer.BYTES;
                         default -> 0;
                     };
         }

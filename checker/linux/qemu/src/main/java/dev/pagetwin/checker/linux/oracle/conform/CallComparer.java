@@ -31,7 +31,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       explain the whole sequence of calls, and not only each change by itself.
  *   <li>If no end state agrees, that is a {@link Mismatch}.
  * </ol>
- *
  */
 final class CallComparer {
     /** Makes calls on the real kernel, and returns the states of its pages. */
@@ -61,8 +60,8 @@ final class CallComparer {
      */
     @Nullable
     AgreedState compare(WorkloadModel model, AgreedState before, Call call) {
-        Memory memory = new Step(call).predictVmas(before.memory());
-        if (memory == null) {
+        Memory vmasAfter = new Step(call).predictVmas(before.memory());
+        if (vmasAfter == null) {
             // The behaviour of the call is undefined in this state.
             return null;
         }
@@ -78,43 +77,75 @@ final class CallComparer {
         if (linuxPages == null) {
             return null;
         }
-        Map<List<AbstractPage>, Set<State>> endsByPages = groupByPages(model, ends.states(), before.ignoredFlags());
-        results.inLinux.add(before.pages(), call, linuxPages);
-        endsByPages.keySet().forEach(modelPages -> results.inModel.add(before.pages(), call, modelPages));
-
-        // The known shortcomings of the model that this call or an earlier one has run into.
-        Set<PlanLimit> limitsMet = EnumSet.noneOf(PlanLimit.class);
-        limitsMet.addAll(before.limitsMet());
-        limitsMet.addAll(ends.limitsMet());
-
-        Set<State> agreeing = endsByPages.get(linuxPages);
-        if (agreeing != null) {
-            if (differsBeyondDirtyBits(linuxPages, before.pages())) {
-                recordArrowsTaken(ends, agreeing, program);
-            }
-            return new AgreedState(program.calls(), memory, linuxPages, agreeing, before.ignoredFlags(), limitsMet);
-        }
-
-        PageMismatch mismatch = PageMismatch.closest(
-                program, workload.addresses(), before.pages(), linuxPages, endsByPages.keySet(), limitsMet);
-        results.addMismatch(mismatch);
-        // If only the contiguous bit or dirty bits differ, the search goes on, and ignores those flags from now on.
-        Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
-        ignoredFlags.addAll(mismatch.differingMinorFlags());
-        List<AbstractPage> masked = withoutFlags(ignoredFlags, linuxPages);
-        Set<State> nearlyAgreeing = groupByPages(model, ends.states(), ignoredFlags).get(masked);
-        return nearlyAgreeing == null
-                ? null
-                : new AgreedState(program.calls(), memory, masked, nearlyAgreeing, ignoredFlags, limitsMet);
+        return comparePages(model, before, new FinishedCall(call, program, vmasAfter, linuxPages, ends));
     }
 
     /**
-     * Records the <i>arrows</i> (changes of a page's state, as drawn in the model's state diagrams) that Linux must
-     * have taken. Linux has ended in one of the {@code agreeing} states. So if every path of the model to these states
-     * takes an arrow, Linux has taken it too.
+     * A call that Linux and the model have both made.
+     *
+     * @param program the earlier calls, and then this one
      */
-    private void recordArrowsTaken(CallEnds ends, Set<State> agreeing, Program program) {
-        ends.arrowsSureForAll(agreeing).forEach(arrow -> results.addSighting(arrow, program));
+    private record FinishedCall(
+            Call call, Program program, Memory vmasAfter, List<AbstractPage> linuxPages, CallEnds modelEnds) {}
+
+    /** Looks for Linux's pages among the model's end states, and records a mismatch if they are not there. */
+    private @Nullable AgreedState comparePages(WorkloadModel model, AgreedState before, FinishedCall finished) {
+        Program program = finished.program();
+        List<AbstractPage> linuxPages = finished.linuxPages();
+        CallEnds ends = finished.modelEnds();
+        Map<List<AbstractPage>, Set<State>> endsByPages = groupByPages(model, ends.states(), before.ignoredFlags());
+        results.inLinux.add(before.pages(), finished.call(), linuxPages);
+        endsByPages.keySet().forEach(modelPages -> results.inModel.add(before.pages(), finished.call(), modelPages));
+
+        Set<PlanLimit> limitsMet = shortcomingsMetSoFar(before, ends);
+        Set<State> agreeing = endsByPages.get(linuxPages);
+        if (agreeing == null) {
+            PageMismatch mismatch = PageMismatch.closest(
+                    program, model.workload().addresses(), before.pages(), linuxPages, endsByPages.keySet(), limitsMet);
+            results.addMismatch(mismatch);
+            return agreeDespite(mismatch, model, before, finished);
+        }
+        recordArrowsTaken(before, finished, agreeing);
+        return new AgreedState(
+                program.calls(), finished.vmasAfter(), linuxPages, agreeing, before.ignoredFlags(), limitsMet);
+    }
+
+    /**
+     * Compares the pages again, without the contiguous bit or dirty bits in which they have differed. If they agree
+     * now, the search can go on, and ignores those flags from here on. If they still differ, returns null.
+     */
+    private static @Nullable AgreedState agreeDespite(
+            PageMismatch mismatch, WorkloadModel model, AgreedState before, FinishedCall finished) {
+        Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
+        ignoredFlags.addAll(mismatch.differingMinorFlags());
+        List<AbstractPage> linuxPages = comparable(finished.linuxPages(), ignoredFlags);
+        CallEnds ends = finished.modelEnds();
+        Set<State> agreeing = groupByPages(model, ends.states(), ignoredFlags).get(linuxPages);
+        if (agreeing == null) {
+            return null;
+        }
+        Set<PlanLimit> limitsMet = shortcomingsMetSoFar(before, ends);
+        return new AgreedState(
+                finished.program().calls(), finished.vmasAfter(), linuxPages, agreeing, ignoredFlags, limitsMet);
+    }
+
+    /** The known shortcomings of the model that this call or an earlier one has run into. */
+    private static Set<PlanLimit> shortcomingsMetSoFar(AgreedState before, CallEnds ends) {
+        Set<PlanLimit> limitsMet = EnumSet.noneOf(PlanLimit.class);
+        limitsMet.addAll(before.limitsMet());
+        limitsMet.addAll(ends.limitsMet());
+        return limitsMet;
+    }
+
+    /**
+     * Records which arrows of the model's state diagrams Linux has taken during a call; see {@link SureArrows}. The
+     * evidence is a change in Linux's pages, so nothing is recorded if at most their dirty bits have changed.
+     */
+    private void recordArrowsTaken(AgreedState before, FinishedCall finished, Set<State> agreeing) {
+        if (differsBeyondDirtyBits(finished.linuxPages(), before.pages())) {
+            SureArrows taken = finished.modelEnds().arrowsSureForAll(agreeing);
+            taken.sightings().forEach(arrow -> results.addSighting(arrow, finished.program()));
+        }
     }
 
     /**
@@ -125,7 +156,7 @@ final class CallComparer {
         comparedCalls++;
         progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
         try {
-            return withoutFlags(ignoredFlags, linux.pagesAfter(workload, program.calls()));
+            return comparable(linux.pagesAfter(workload, program.calls()), ignoredFlags);
         } catch (PageSource.KernelFailure failure) {
             results.addMismatch(new Mismatch.LinuxFailure(program, String.valueOf(failure.getMessage())));
             return null;
@@ -133,7 +164,7 @@ final class CallComparer {
     }
 
     private static boolean differsBeyondDirtyBits(List<AbstractPage> first, List<AbstractPage> second) {
-        return !withoutFlags(AgreedState.DIRTY_BITS, first).equals(withoutFlags(AgreedState.DIRTY_BITS, second));
+        return !comparable(first, AgreedState.DIRTY_BITS).equals(comparable(second, AgreedState.DIRTY_BITS));
     }
 
     /** Groups states of the model by their pages, without the ignored flags. */
@@ -141,22 +172,22 @@ final class CallComparer {
             WorkloadModel model, Set<State> states, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<State>> byPages = new LinkedHashMap<>();
         for (State state : states) {
-            byPages.computeIfAbsent(withoutFlags(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
+            byPages.computeIfAbsent(comparable(model.pages(state), ignored), unused -> new LinkedHashSet<>())
                     .add(state);
         }
         return byPages;
     }
 
     /**
-     * Returns pages without some flags, for comparing them. Also clears {@code PG_dirty} of an anonymous folio outside
-     * the swap cache: reclaim writes such a folio in any case, so the flag makes no difference.
+     * Returns pages in the form in which they are compared. That form lacks the ignored flags. It also lacks
+     * {@code PG_dirty} of an anonymous folio outside the swap cache, since reclaim writes such a folio in any case.
      */
-    private static List<AbstractPage> withoutFlags(Set<Flag> flags, List<AbstractPage> pages) {
-        List<AbstractPage> masked = new ArrayList<>();
+    private static List<AbstractPage> comparable(List<AbstractPage> pages, Set<Flag> ignored) {
+        List<AbstractPage> comparable = new ArrayList<>();
         for (AbstractPage page : pages) {
             boolean alwaysWritten = page.folio() == AbstractPage.Backing.ANON && !page.has(Flag.SWAP_CACHE);
-            masked.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(flags));
+            comparable.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(ignored));
         }
-        return masked;
+        return comparable;
     }
 }

@@ -7,15 +7,11 @@ import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.model.report.diagram.Arrow;
-import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -28,10 +24,7 @@ import java.util.TreeSet;
  * <p>A call becomes a {@link Plan}, a sequence of the specification's operations. A plan branches where the kernel's
  * policy has a choice, such as which pages reclaim takes. This class follows every path through the plan.
  *
- * <p>On the way it collects <i>arrows</i>: the changes of a page's state, as drawn in the model's state diagrams. Each
- * is stored as a {@link Sighting}. An arrow is <i>sure</i> for a state if every path to that state takes it. For
- * example, if one path takes the arrows X and Y and another takes X and Z, only X is sure. If Linux ends in that state,
- * it must have taken X too.
+ * <p>For each end state, it also finds the {@link SureArrows}: what happens to the pages on every path to that state.
  */
 final class CallEnds {
     /** A point within a call: a state, and the rest of the plan. */
@@ -39,11 +32,8 @@ final class CallEnds {
 
     private final WorkloadModel model;
 
-    /** Each end state, with the arrows that all paths to it have taken. */
-    private final Map<State, Set<Sighting>> sureArrowsByEndState = new LinkedHashMap<>();
-
-    /** Each visited point, with the arrows that all paths to it so far have taken. */
-    private final Map<Point, Set<Sighting>> sureArrowsByPoint = new HashMap<>();
+    private final Map<State, SureArrows> arrowsByEndState = new LinkedHashMap<>();
+    private final Map<Point, SureArrows> arrowsByVisitedPoint = new HashMap<>();
 
     private final Set<String> missingFeatures = new TreeSet<>();
     private final Set<PlanLimit> limitsMet = EnumSet.noneOf(PlanLimit.class);
@@ -57,17 +47,17 @@ final class CallEnds {
         CallEnds ends = new CallEnds(model);
         Plan plan = model.planOf(call);
         for (State state : states) {
-            ends.followAllPaths(new Point(state, plan), /* arrows= */ Set.of());
+            ends.followAllPaths(new Point(state, plan), SureArrows.NONE);
         }
         return ends;
     }
 
     /** The states in which the call may end. */
     Set<State> states() {
-        return sureArrowsByEndState.keySet();
+        return arrowsByEndState.keySet();
     }
 
-    /** The features that the model lacks, and for want of which some paths had to stop. */
+    /** The features that some path needed, but that the model lacks. Those paths have no end state. */
     Set<String> missingFeatures() {
         return missingFeatures;
     }
@@ -77,56 +67,66 @@ final class CallEnds {
         return limitsMet;
     }
 
-    /** The arrows that are sure for every one of these end states. */
-    Set<Sighting> arrowsSureForAll(Set<State> states) {
+    /** The arrows that the call has taken, whichever of these end states it has ended in. */
+    SureArrows arrowsSureForAll(Set<State> states) {
         return states.stream()
-                .map(state -> sureArrowsByEndState.getOrDefault(state, Set.of()))
-                .reduce(CallEnds::intersection)
-                .orElse(Set.of());
+                .map(state -> arrowsByEndState.getOrDefault(state, SureArrows.NONE))
+                .reduce(SureArrows::commonWith)
+                .orElse(SureArrows.NONE);
     }
 
-    /**
-     * Follows every path from a point to the end of the call, depth first.
-     *
-     * @param arrows the arrows that this path has taken so far
-     */
-    private void followAllPaths(Point point, Set<Sighting> arrows) {
-        Set<Sighting> sure = arrows;
-        // Remember visited points only if every policy is allowed. With Linux's usual policy a plan hardly branches, so
-        // that would cost more than it saves.
-        if (model.workload().allowsEveryPolicy()) {
-            Set<Sighting> known = sureArrowsByPoint.get(point);
-            if (known != null && arrows.containsAll(known)) {
-                // This path has taken every arrow that is sure at this point, so a second visit would change nothing.
-                return;
-            }
-            sure = known == null ? arrows : intersection(known, arrows);
-            sureArrowsByPoint.put(point, sure);
+    /** Follows every path from a point to the end of the call, depth first. */
+    private void followAllPaths(Point point, SureArrows onThisPath) {
+        // With Linux's usual policy a plan hardly branches, so remembering points would cost more than it saves.
+        if (!model.workload().allowsEveryPolicy()) {
+            followMoves(point, onThisPath);
+            return;
         }
+        // Go on from a visited point only if this path shows that an arrow is not sure after all.
+        SureArrows onEarlierPaths = arrowsByVisitedPoint.get(point);
+        if (onEarlierPaths == null || !onThisPath.containsAll(onEarlierPaths)) {
+            followMoves(point, arrowsByVisitedPoint.merge(point, onThisPath, SureArrows::commonWith));
+        }
+    }
+
+    /** Tries each possible next move of the plan. A move either applies an operation, or ends its path. */
+    private void followMoves(Point point, SureArrows arrows) {
         for (PlanMove move : model.nextMoves(point.state(), point.rest())) {
-            followMove(point.state(), move, sure);
+            recordLimits(move);
+            Op op = move.op();
+            if (op != null) {
+                applyAndContinue(point.state(), op, move.remainingPlan(), arrows);
+            } else {
+                endPath(point.state(), move, arrows);
+            }
         }
     }
 
-    /** Takes one possible next step of the plan. The step either applies an operation, or ends this path. */
-    private void followMove(State state, PlanMove move, Set<Sighting> sure) {
-        recordLimits(move);
+    private void applyAndContinue(State before, Op op, Plan rest, SureArrows arrows) {
         KernelWorkload workload = model.workload();
-        Op op = move.op();
         boolean hasLargeFolios = workload.start().setup().has(Arg.ORDER);
         if (op instanceof Shmem.Add && hasLargeFolios) {
             missingFeatures.add("large shmem folios");
-        } else if (op != null) {
-            State after = model.applyOperation(state, op);
-            Set<Sighting> arrowsAfter = workload.recordsArrows() ? withArrows(sure, state, op, after) : sure;
-            followAllPaths(new Point(after, move.remainingPlan()), arrowsAfter);
-        } else if (move.isUnsupported()) {
+            return;
+        }
+        State after = model.applyOperation(before, op);
+        SureArrows arrowsAfter =
+                workload.recordsArrows() ? arrows.plus(model.arrowsBetween(before, after), op) : arrows;
+        followAllPaths(new Point(after, rest), arrowsAfter);
+    }
+
+    private void endPath(State state, PlanMove move, SureArrows arrows) {
+        if (move.isUnsupported()) {
             // The plan leaves remarks on a move. The last remark says what the model lacks.
             missingFeatures.add(move.remarks().get(move.remarks().size() - 1).value());
-        } else if (!move.isWaiting() && Finishing.unfinished(state.machine()).isEmpty()) {
-            // The call is complete: it waits for nothing, and has left no work half done. A stuck call is not
-            // recorded, since it could be mistaken for a call that had no effect.
-            sureArrowsByEndState.merge(state, sure, CallEnds::intersection);
+            return;
+        }
+        // A call that waits for a lock, or has left work half done, is stuck. Its state is no end state, since it could
+        // be mistaken for that of a call without effect.
+        boolean isStuck =
+                move.isWaiting() || !Finishing.unfinished(state.machine()).isEmpty();
+        if (!isStuck) {
+            arrowsByEndState.merge(state, arrows, SureArrows::commonWith);
         }
     }
 
@@ -137,24 +137,5 @@ final class CallEnds {
                 limitsMet.add(limit);
             }
         }
-    }
-
-    /**
-     * Adds the arrows of one operation to the earlier ones. Each arrow is recorded twice, with and without the
-     * operation's name. If two paths take an arrow by different operations, the entry without a name is still sure.
-     */
-    private Set<Sighting> withArrows(Set<Sighting> earlier, State before, Op op, State after) {
-        Set<Sighting> arrows = new HashSet<>(earlier);
-        for (Arrow arrow : model.arrowsBetween(before, after)) {
-            arrows.add(new Sighting(arrow, Sighting.ANY));
-            arrows.add(new Sighting(arrow, Ops.kindOf(op).name()));
-        }
-        return arrows;
-    }
-
-    private static Set<Sighting> intersection(Set<Sighting> first, Set<Sighting> second) {
-        Set<Sighting> inBoth = new HashSet<>(first);
-        inBoth.retainAll(second);
-        return inBoth;
     }
 }

@@ -16,16 +16,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * compares the states of their pages after each call.
  *
  * <p>The input is a {@link KernelWorkload}. Its <i>start</i> is a fixed list of calls, which are made first. From the
- * <i>end state</i> of the start, a breadth-first search tries the workload's further calls in every order.
- * {@link CallComparer} makes and compares each call.
+ * state after them, a breadth-first search tries the workload's further calls in every order. {@link CallComparer}
+ * makes and compares each call.
  *
  * <p>Some workloads come from litmus tests, which are short test programs with several cases. Each case is the start of
  * one workload, and all workloads of a test have the test's name.
  */
 public final class Conformance {
     /**
-     * Limits the cost of one litmus test. The search tries further calls from only this many of the test's distinct end
-     * states, since each end state costs up to a few hundred calls.
+     * Limits the cost of one litmus test. The starts of its cases end in many different states, and the search goes on
+     * from only this many of them, since each costs up to a few hundred calls.
      */
     static final int MAX_END_STATES_SEARCHED = 4;
 
@@ -58,8 +58,8 @@ public final class Conformance {
      * depth. A sequence ends where Linux and the model first differ, unless they differ only in the contiguous bit or
      * in dirty bits.
      *
-     * <p>No further calls are tried if another case of the same litmus test has had the same end state, or if the test
-     * has used up its {@value #MAX_END_STATES_SEARCHED} end states.
+     * <p>No further calls are tried if another start of the same litmus test has ended in the same state, or if the
+     * search has already gone on from {@value #MAX_END_STATES_SEARCHED} of the test's starts.
      *
      * @throws dev.pagetwin.checker.common.stop.Unsupported if the kernel's state cannot be read
      */
@@ -67,9 +67,10 @@ public final class Conformance {
         int comparedBefore = comparer.comparedCalls();
         WorkloadModel model = new WorkloadModel(workload, releaseChoices);
         AgreedState afterStart = runStart(model);
-        Reach reach = afterStart == null ? Reach.NONE : searchFrom(afterStart, model);
+        Explored explored = afterStart == null ? Explored.NOTHING : searchFrom(afterStart, model);
         int calls = comparer.comparedCalls() - comparedBefore;
-        SearchSize size = new SearchSize(workload.name(), reach.states(), calls, reach.depth(), reach.isExhausted());
+        SearchSize size =
+                new SearchSize(workload.name(), explored.states(), calls, explored.depth(), explored.isExhausted());
         results.sizeByWorkload.merge(workload.name(), size, SearchSize::plus);
     }
 
@@ -92,11 +93,11 @@ public final class Conformance {
     }
 
     /** Tries the workload's further calls after its start, breadth first, unless that would repeat or cost too much. */
-    private Reach searchFrom(AgreedState afterStart, WorkloadModel model) {
+    private Explored searchFrom(AgreedState afterStart, WorkloadModel model) {
         KernelWorkload workload = model.workload();
         boolean isNewEndState = results.addEndState(workload, afterStart.identity());
         if (!isNewEndState || results.countEndStates(workload.name()) > MAX_END_STATES_SEARCHED) {
-            return Reach.ONLY_START;
+            return Explored.ONLY_START;
         }
         Set<AgreedState.Identity> visited = new HashSet<>();
         visited.add(afterStart.identity());
@@ -107,7 +108,7 @@ public final class Conformance {
             level = nextLevel(model, level, workload.calls(), visited);
             depth++;
         }
-        return new Reach(visited.size(), depth, /* isExhausted= */ level.isEmpty());
+        return new Explored(visited.size(), depth, /* isExhausted= */ level.isEmpty());
     }
 
     /** Makes each call in each state of a level, and returns the states that have not been visited yet. */
@@ -126,15 +127,15 @@ public final class Conformance {
     }
 
     /**
-     * How far a search has come.
+     * How many states a search has visited, and how many calls deep it has gone after the start.
      *
      * @param isExhausted whether its last calls have led to no new state
      */
-    private record Reach(int states, int depth, boolean isExhausted) {
-        /** The start could not be compared to its end. */
-        static final Reach NONE = new Reach(/* states= */ 0, /* depth= */ 0, /* isExhausted= */ false);
+    private record Explored(int states, int depth, boolean isExhausted) {
+        /** The search has stopped at one of the start's own calls. */
+        static final Explored NOTHING = new Explored(/* states= */ 0, /* depth= */ 0, /* isExhausted= */ false);
 
         /** No call was tried after the start. */
-        static final Reach ONLY_START = new Reach(/* states= */ 1, /* depth= */ 0, /* isExhausted= */ false);
+        static final Explored ONLY_START = new Explored(/* states= */ 1, /* depth= */ 0, /* isExhausted= */ false);
     }
 }

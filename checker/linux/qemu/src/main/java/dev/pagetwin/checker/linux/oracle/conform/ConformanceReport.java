@@ -57,24 +57,29 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     private List<Mismatch> unexplainedMismatches(String title) {
-        List<Mismatch> unexplained = new ArrayList<>(mismatchesTitled(title));
-        titlesByLimit.forEach((limit, titles) -> {
-            if (titles.contains(title)) {
-                unexplained.removeIf(mismatch -> appliesTo(limit, mismatch));
+        return mismatchesTitled(title).stream()
+                .filter(mismatch -> !isExplained(title, mismatch))
+                .toList();
+    }
+
+    /** A mismatch is explained if a limit lists its title, and the model has noticed that limit where it could. */
+    private boolean isExplained(String title, Mismatch mismatch) {
+        for (Map.Entry<ModelLimit, List<String>> entry : titlesByLimit.entrySet()) {
+            if (entry.getValue().contains(title) && !wentUnnoticed(entry.getKey(), mismatch)) {
+                return true;
             }
-        });
-        return unexplained;
+        }
+        return false;
     }
 
     /**
-     * Whether a limit explains a mismatch, given that it lists the mismatch's title. A limit without a name always
-     * does. The name of a limit stands for a warning, which the model gives when a call runs into the limit. A named
-     * limit explains the mismatch only if the model has given that warning. Without the warning, a user would trust the
-     * model's wrong result.
+     * Whether the model should have noticed a limit during the calls of a mismatch, and did not. A user would then
+     * trust the model's wrong result. The model notices a limit by recording its name. It need not notice a limit
+     * without a name, since tests that would run into such a limit are skipped.
      */
-    private static boolean appliesTo(ModelLimit limit, Mismatch mismatch) {
-        PlanLimit warning = limit.name();
-        return warning == null || mismatch.limitsMet().contains(warning);
+    private static boolean wentUnnoticed(ModelLimit limit, Mismatch mismatch) {
+        PlanLimit name = limit.name();
+        return name != null && !mismatch.limitsMet().contains(name);
     }
 
     /** The titles that a limit lists, and that Linux did not show. */
@@ -114,7 +119,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     public List<String> lines(Colours colours) {
         List<List<String>> paragraphs = new ConformanceExtent(results).paragraphs(colours);
         titlesByLimit.forEach((limit, titles) -> paragraphs.add(describeLimit(limit, titles)));
-        unexplainedTitles().forEach(title -> paragraphs.add(describeDifference(unexplainedMismatches(title))));
+        unexplainedTitles().forEach(title -> paragraphs.add(describeUnexplained(unexplainedMismatches(title))));
         List<String> lines = new ArrayList<>();
         for (List<String> paragraph : paragraphs) {
             lines.addAll(paragraph);
@@ -143,7 +148,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     }
 
     /** The paragraph for unexplained mismatches with one title, which shows the mismatch with the shortest program. */
-    private static List<String> describeDifference(List<Mismatch> alike) {
+    private static List<String> describeUnexplained(List<Mismatch> alike) {
         Mismatch shortest = Collections.min(
                 alike,
                 Comparator.comparingInt(mismatch -> mismatch.program().calls().size()));

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@code procfs}: the flags that our program in the guest reads from pagemap and kpageflags;
  *   <li>{@code descriptor}: the raw page table entry;
- *   <li>{@code state}: the frames, swap slots and mappings that our QEMU plugin reads from the kernel's memory. Only
+ *   <li>{@code dump}: the frames, swap slots and mappings that our QEMU plugin reads from the kernel's memory. Only
  *       this source has the anon-exclusive bit of a page or swap entry, the swap count and the saved tags.
  * </ul>
  */
@@ -68,8 +68,8 @@ public final class GuestPages {
      * @throws Unsupported if the plugin and procfs disagree, which means that the plugin has used wrong addresses or
      *     structure offsets for this kernel
      */
-    static AbstractPage findOrThrow(GuestState state, PageState procfs, long descriptor) {
-        AbstractPage page = find(state, procfs, descriptor, PAGE_SIZE);
+    static AbstractPage findOrThrow(GuestState dump, PageState procfs, long descriptor) {
+        AbstractPage page = find(dump, procfs, descriptor, PAGE_SIZE);
         if (page == null) {
             throw new Unsupported(
                     "the kernel's memory has no page like " + procfs + ", so its layout is not that of a stock kernel");
@@ -88,12 +88,13 @@ public final class GuestPages {
             return AbstractPage.absent(descriptor == 0 ? Entry.NO_PTE : Entry.SWAP_ENTRY, procfs.has("resident"));
         }
         if (procfs.has("zero")) {
+            // A zero page that is part of a THP is the huge zero page, which a PMD maps.
             return present(descriptor, Backing.ZERO_PAGE).with(Flag.PMD, procfs.has("thp"));
         }
         // MADV_FREE clears the swapbacked flag of an anonymous page.
         Backing anonymous = procfs.has("swapbacked") ? Backing.ANON : Backing.LAZYFREE;
         return present(descriptor, procfs.has("anon") ? anonymous : Backing.SHMEM)
-                .with(Flag.PMD, procfs.has("block"))
+                .with(Flag.PMD, procfs.has("block")) // arm64 calls a PMD mapping a block
                 .with(Flag.LARGE, procfs.has("head") || procfs.has("tail"))
                 .with(Flag.MTE_TAGGED, procfs.has("mte-tagged"))
                 .withMapcount((int) procfs.mapcount());
@@ -106,30 +107,32 @@ public final class GuestPages {
      * @param descriptor the page's last-level descriptor
      * @param pageSize in bytes
      */
-    public static @Nullable AbstractPage find(GuestState state, PageState procfs, long descriptor, int pageSize) {
+    public static @Nullable AbstractPage find(GuestState dump, PageState procfs, long descriptor, int pageSize) {
         AbstractPage page = fromProcfs(procfs, descriptor);
         if (descriptor == 0 || procfs.has("zero")) {
             return page;
         }
-        for (GuestState.Mapping mapping : state.mappings()) {
-            if (mapping.descriptor() == descriptor && isAt(mapping, procfs, pageSize)) {
+        for (GuestState.Mapping mapping : dump.mappings()) {
+            if (mapping.descriptor() == descriptor && isSamePageOfPmd(mapping, procfs, pageSize)) {
                 return mapping.slot() == GuestState.NO_SLOT
-                        ? withFrame(page.with(Flag.PMD, mapping.pmd()), mapping.pfn(), state)
-                        : withSlot(page.with(Flag.EXCLUSIVE, mapping.exclusive()), mapping.slot(), state);
+                        ? withFrame(page.with(Flag.PMD, mapping.pmd()), mapping.pfn(), dump)
+                        : withSlot(page.with(Flag.EXCLUSIVE, mapping.exclusive()), mapping.slot(), dump);
             }
         }
         return null;
     }
 
     /**
-     * Whether a mapping belongs to this page, given that its descriptor matches. Normally the descriptor is enough. But
-     * all pages of a PMD-mapped THP share one descriptor, so their index within the PMD must match too. A hugetlb page
-     * ("huge") counts as a single page.
+     * All pages of a PMD-mapped THP share one descriptor, so only their index within the PMD tells them apart. Always
+     * true for a mapping by a PTE, and for a hugetlb page ("huge"), which counts as a single page.
      */
-    private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
+    private static boolean isSamePageOfPmd(GuestState.Mapping mapping, PageState procfs, int pageSize) {
+        if (!mapping.pmd() || procfs.has("huge")) {
+            return true;
+        }
         int pmdPages = pageSize / Long.BYTES;
         long indexInPmd = (mapping.address() / pageSize) % pmdPages;
-        return !mapping.pmd() || procfs.has("huge") || indexInPmd == procfs.page() % pmdPages;
+        return indexInPmd == procfs.page() % pmdPages;
     }
 
     /** A present page, with the permissions and the MTE attribute of its descriptor. */
@@ -146,23 +149,23 @@ public final class GuestPages {
      * Adds what the plugin has read of a page's frame. Returns null if the plugin has not read this frame, or if its
      * map count differs from procfs.
      */
-    private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState state) {
-        for (GuestState.Frame frame : state.frames()) {
+    private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState dump) {
+        for (GuestState.Frame frame : dump.frames()) {
             if (frame.pfn() == pfn && frame.mapcount() == page.mapcount()) {
                 AbstractPage flagged = page.with(Flag.EXCLUSIVE, frame.is(GuestState.Flag.EXCLUSIVE))
                         .with(Flag.MTE_TAGGED, frame.is(GuestState.Flag.TAGGED));
                 return frame.slot() == GuestState.NO_SLOT
                         ? flagged
-                        : withSlot(flagged.with(Flag.SWAP_CACHE, true), frame.slot(), state);
+                        : withSlot(flagged.with(Flag.SWAP_CACHE, true), frame.slot(), dump);
             }
         }
         return null;
     }
 
     /** Adds the swap count and the saved tags of a slot. Returns null if the plugin has not read that slot. */
-    private static @Nullable AbstractPage withSlot(AbstractPage page, long entry, GuestState state) {
-        for (GuestState.Slot slot : state.slots()) {
-            if (slot.entry() == entry) {
+    private static @Nullable AbstractPage withSlot(AbstractPage page, long slotId, GuestState dump) {
+        for (GuestState.Slot slot : dump.slots()) {
+            if (slot.entry() == slotId) {
                 return page.withSlot((int) slot.count(), slot.savedTags());
             }
         }

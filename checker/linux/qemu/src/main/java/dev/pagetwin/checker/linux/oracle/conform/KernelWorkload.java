@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * down to two pages in the model. For a THP, each page of the model then stands for 256 real pages.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
- * @param calls the calls to try in each state after the start
+ * @param calls the further calls, each of which is tried in each state after the start
  * @param depth the largest number of calls in a row after the start
  * @param allowsEveryPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not,
  *     it chooses as Linux usually does
@@ -72,8 +72,10 @@ public record KernelWorkload(
     /** The number of processes in the model: the parent, and at least one child. */
     int processes() {
         // The parent is process 0, and the first child is process 1.
-        int highestChild =
-                allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
+        int highestChild = 1;
+        for (Call call : allCalls()) {
+            highestChild = Math.max(highestChild, call.get(Arg.CHILD));
+        }
         return 1 + highestChild;
     }
 
@@ -126,6 +128,7 @@ public record KernelWorkload(
     CallPlans plans() {
         boolean hasPmdSize = start.setup().get(Arg.ORDER) == Bounds.MAX_ORDER;
         FolioSizes sizes = new FolioSizes(bounds().order(), /* hasSmallerOrders= */ false, hasPmdSize);
+        // A page of the model has a single granule (16-byte unit with a tag), so a read reports only granule 0.
         return new CallPlans(sizes, /* shownGranules= */ List.of(0));
     }
 
@@ -151,10 +154,14 @@ public record KernelWorkload(
         int slots = (processes() + 2) * Math.max(2, mappedPages);
         int frames = 2 * slots;
         int granules = 1;
-        boolean mapsFile = start.followedBy(calls).uses(Arg.MAP);
+        // Only a call with the argument MAP can map the program's shmem file.
+        boolean mayMapFile = start.followedBy(calls).uses(Arg.MAP);
+        int filePages = mayMapFile ? Math.min(pagesPerProcess(), CallPlans.MAX_FILE_PAGES) : 0;
+        // With 0, the model has no contpte.
+        int ptesPerContBlock = order == CONT_ORDER ? 1 << CONT_ORDER : 0;
         return new Bounds(processes(), pagesPerProcess(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
-                .withOffsets(mapsFile ? Math.min(pagesPerProcess(), CallPlans.MAX_FILE_PAGES) : 0)
+                .withOffsets(filePages)
                 .withOrder(order)
-                .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);
+                .withCont(ptesPerContBlock);
     }
 }

@@ -24,8 +24,9 @@ import java.util.function.Predicate;
  * <i>start</i>, plus the calls to try after it.
  *
  * <p>Each case of a test becomes the start of one workload. After the start, every possible single call is tried.
- * Litmus tests have the keyword {@code any} for that: the parser makes one case for each call that can stand in its
- * place.
+ *
+ * <p>In a litmus test, the line {@code any} is a wildcard for a call. The parser expands {@code mmap; any} to one case
+ * with {@code mmap} alone, and one case for each call that can follow {@code mmap}.
  */
 public final class LitmusWorkloads {
     private LitmusWorkloads() {}
@@ -41,38 +42,39 @@ public final class LitmusWorkloads {
         for (Path directory : List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.filesBelow(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
-                String name = Directories.name(Directories.parent(file)) + "/"
-                        + Directories.name(file).replace(Litmus.EXTENSION, "");
-                if (file.toString().endsWith(Litmus.EXTENSION) && isChosen.test(name)) {
-                    workloads.addAll(of(name, Directories.readLatin1(file)));
+                if (file.toString().endsWith(Litmus.EXTENSION) && isChosen.test(testName(file))) {
+                    workloads.addAll(of(testName(file), Directories.readLatin1(file)));
                 }
             }
         }
         return workloads;
     }
 
+    private static String testName(Path file) {
+        return Directories.name(Directories.parent(file)) + "/"
+                + Directories.name(file).replace(Litmus.EXTENSION, "");
+    }
+
     /**
-     * Returns a workload for each case of a test. The order matters, since {@link Conformance} tries further calls only
-     * after the first few starts of a test.
+     * Returns a workload for each distinct case of a test. The order matters, since {@link Conformance} tries further
+     * calls only after the first few starts of a test.
      *
-     * <p>The test may use {@code any} itself. Its cases in which {@code any} has put no call come first, and then those
-     * in which it has put one call. Each group goes from its last case to its first. Other cases are left out.
+     * <p>First come the plain cases, which have only the calls written in the test, from the last case to the first.
+     * Then come the cases in which {@code any} has added one call, likewise. Cases with more added calls are left out.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Litmus.Case> cases = Litmus.parse(name, text).cases();
-        // Collect the distinct starts in the opposite order, and reverse them at the end.
-        Set<Program> starts = new LinkedHashSet<>(startsOf(cases, /* callsFromAny= */ 1));
-        starts.addAll(startsOf(cases, /* callsFromAny= */ 0));
-        List<KernelWorkload> workloads = new ArrayList<>();
-        starts.forEach(start -> workloads.add(followedByAny(name, start)));
-        Collections.reverse(workloads);
-        return workloads;
+        Set<Program> lastToFirst = new LinkedHashSet<>(startsOf(cases, /* addedCalls= */ 1));
+        lastToFirst.addAll(startsOf(cases, /* addedCalls= */ 0));
+        List<Program> starts = new ArrayList<>(lastToFirst);
+        Collections.reverse(starts);
+        return starts.stream().map(start -> followedByEveryCall(name, start)).toList();
     }
 
-    /** The programs of the cases in which this many calls stand in the place of {@code any}. */
-    private static List<Program> startsOf(List<Litmus.Case> cases, int callsFromAny) {
+    /** The programs of the cases to which {@code any} has added this many calls. */
+    private static List<Program> startsOf(List<Litmus.Case> cases, int addedCalls) {
         return cases.stream()
-                .filter(testCase -> testCase.anyChoice().chosenCalls().size() == callsFromAny)
+                .filter(testCase -> testCase.anyChoice().chosenCalls().size() == addedCalls)
                 .map(testCase -> undisturbed(testCase.program()))
                 .toList();
     }
@@ -86,21 +88,28 @@ public final class LitmusWorkloads {
         return new Program(program.setup(), calls);
     }
 
-    /** Returns the workload with this start, and with the calls that {@code any} would choose from after it. */
-    private static KernelWorkload followedByAny(String name, Program start) {
+    /** Returns the workload that tries every possible call after this start. */
+    private static KernelWorkload followedByEveryCall(String name, Program start) {
         boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
         if (allHaveExited) {
             return scaledWorkload(name, start, List.of());
         }
-        // To list the calls, append "any" to the program and parse it as a litmus test: each case has one of the calls.
-        // The program's number of pages is reset first. The parser then computes it anew, and leaves room for the
-        // target of an mremap.
-        Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
-        List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
-        List<Call> calls = choices.stream()
-                .flatMap(choice -> choice.anyChoice().chosenCalls().stream())
+        List<Litmus.Case> continuations = continuationsOf(name, start);
+        List<Call> nextCalls = continuations.stream()
+                .flatMap(continuation -> continuation.anyChoice().chosenCalls().stream())
                 .toList();
-        return scaledWorkload(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
+        Call setupWithRoom = continuations.get(0).program().setup();
+        return scaledWorkload(name, new Program(setupWithRoom, start.calls()), nextCalls);
+    }
+
+    /**
+     * Returns a case for each call that can follow a program. Only the parser knows these calls, so this method appends
+     * {@code any} to the program's text and parses it. The setup of the cases has room for the target of an mremap.
+     */
+    private static List<Litmus.Case> continuationsOf(String name, Program start) {
+        // Reset the number of pages, so that the parser computes it anew.
+        Program withDefaultSize = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
+        return Litmus.parse(name, withDefaultSize + "\nany").cases();
     }
 
     private static long count(Program program, CallType type) {

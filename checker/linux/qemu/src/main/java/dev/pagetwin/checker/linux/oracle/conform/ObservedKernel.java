@@ -69,6 +69,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         List<Call> observations = GuestCalls.observationsAfter(workload, calls);
         for (int tries = 0; tries < TRIES_TO_READ; tries++) {
             Program observing = program.followedBy(observations);
+            // The results of the calls are checked against the specification, so lost data is a failure.
             Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
             // A trace numbers calls from 1.
             int firstObservation = program.calls().size() + 1;
@@ -121,7 +122,9 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
 
     /** The name of a page's process and the model's number of the page, such as "A0". */
     private static String addressInModel(KernelWorkload workload, PageState page) {
-        return Arg.MM.text(page.mm()) + page.page() / workload.realPagesPerModelPage();
+        String process = Arg.MM.text(page.mm());
+        int modelPage = page.page() / workload.realPagesPerModelPage();
+        return process + modelPage;
     }
 
     /** Returns the trace of a run that has passed all its calls and is now paused. Throws for any other run. */

@@ -37,7 +37,7 @@ final class WorkloadModel {
      * A state of the model.
      *
      * @param machine the state of the specification
-     * @param implementation the state of the reference implementation; null without contpte
+     * @param implementation a snapshot of the reference implementation; null without contpte
      */
     record State(Machine machine, @Nullable Snapshot implementation) {
         boolean hasImplementation() {
@@ -60,12 +60,12 @@ final class WorkloadModel {
     private final KernelChoices choices;
 
     /**
-     * The reference implementation. It is shared by all states, and restored from a state's snapshot before each use.
+     * The reference implementation. All states share it, so it is restored from a state's snapshot before each use.
      */
-    private final Kernel kernel;
+    private final Implementation implementation;
 
-    /** Runs operations on {@link #kernel}, and reads its PTEs. */
-    private final Implementation reference;
+    /** The object inside {@link #implementation} that holds its state, for taking and restoring snapshots. */
+    private final Kernel implementationState;
 
     /** The state before any call. */
     private final State bootState;
@@ -78,10 +78,10 @@ final class WorkloadModel {
         // Even with every policy, only the operations that the kernel's release has are used.
         this.choices =
                 workload.allowsEveryPolicy() ? KernelChoices.everyPolicy(usualChoices::hasOperation) : usualChoices;
-        this.kernel = Designs.reference().boot(bounds);
-        this.reference = new Implementation(kernel, bounds);
+        this.implementationState = Designs.reference().boot(bounds);
+        this.implementation = new Implementation(implementationState, bounds);
         boolean hasContpte = bounds.cont() > 0;
-        this.bootState = new State(Machine.boot(bounds), hasContpte ? kernel.snapshot() : null);
+        this.bootState = new State(Machine.boot(bounds), hasContpte ? implementationState.snapshot() : null);
     }
 
     KernelWorkload workload() {
@@ -109,17 +109,17 @@ final class WorkloadModel {
             return new State(after, /* implementation= */ null);
         }
         restoreImplementation(state);
-        reference.run(op);
+        implementation.run(op);
         // A write to one page of a contpte block may make the block's other PTEs dirty too. Only the implementation
         // knows the blocks, so copy these dirty bits into the specification's state.
-        return new State(reference.withSpreadDirtyBits(after), kernel.snapshot());
+        return new State(implementation.withSpreadDirtyBits(after), implementationState.snapshot());
     }
 
     /** Puts the reference implementation into a state, if it runs in this workload. */
     private void restoreImplementation(State state) {
         Snapshot snapshot = state.implementation();
         if (snapshot != null) {
-            kernel.restore(snapshot);
+            implementationState.restore(snapshot);
         }
     }
 
@@ -133,7 +133,7 @@ final class WorkloadModel {
         Machine machine = state.machine();
         restoreImplementation(state);
         return state.hasImplementation()
-                ? Projection.of(machine, reference.rawPtesByAddress(machine))
+                ? Projection.of(machine, implementation.rawPtesByAddress(machine))
                 : Projection.of(machine);
     }
 
@@ -148,7 +148,7 @@ final class WorkloadModel {
                 // Null if the page is not mapped.
                 Pte.Present pte = machine.alive(mm) ? machine.mm(mm).present(va) : null;
                 pages.add(ModelPages.pageAt(machine, mm, va)
-                        .with(Flag.CONT, state.hasImplementation() && reference.isFolded(mm, va))
+                        .with(Flag.CONT, state.hasImplementation() && implementation.isFolded(mm, va))
                         .with(Flag.DIRTY_PTE, pte != null && pte.dirty())
                         .with(
                                 Flag.DIRTY_FOLIO,

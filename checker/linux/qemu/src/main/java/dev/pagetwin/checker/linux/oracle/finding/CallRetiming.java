@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  *   <li>{@code fail-nth}: which of the call's allocations fails;
  *   <li>{@code delay}: how long after the start of the call a racing thread starts ({@code race}), or the process gets
  *       SIGKILL ({@code kill});
- *   <li>{@code resume}: on a call of the racing thread, how long after its start the first thread goes on.
+ *   <li>{@code resume}: when a race switches back. With {@code resume=500}, this call of the racing thread is
+ *       interrupted after 500 instructions, and the first thread goes on.
  * </ul>
  *
  * <p>An argument with the value 0 is absent. Times count instructions, which in the guest take one nanosecond each.
@@ -60,10 +61,13 @@ final class CallRetiming {
 
     /** The variants in which each allocation of the call fails in turn; none if the call has no fail-nth. */
     Stream<Finding> withOtherFailingAllocation() {
+        if (!call.has(Arg.FAIL_NTH)) {
+            return Stream.empty();
+        }
         int lastNth = call.get(Arg.FAIL_NTH);
         // Find the largest fail-nth worth trying: double the recorded number until it exceeds the number of allocations
         // that the call makes on this kernel. Each test of the loop's condition runs the programs.
-        while (lastNth > 0 && lastNth < Arg.FAIL_NTH.max() && reachesAllocation(lastNth)) {
+        while (lastNth < Arg.FAIL_NTH.max() && reachesAllocation(lastNth)) {
             lastNth = Math.min(2 * lastNth, Arg.FAIL_NTH.max());
         }
         return withEachValue(Arg.FAIL_NTH, IntStream.rangeClosed(1, lastNth));

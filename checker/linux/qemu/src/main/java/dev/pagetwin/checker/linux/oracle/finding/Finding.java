@@ -6,7 +6,6 @@ import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -15,19 +14,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A failure of a real kernel, together with the test programs that cause it. Runs are deterministic, so these programs
  * always fail in this way on the same kernel. A {@link Runner} runs programs on one kernel.
  *
- * <p>To decide whether the patch is to blame, callers also ask whether other programs fail in the same way. They derive
- * a <i>variant</i> ({@link #withLastProgram}): a finding with other programs, whose failure is expected but not yet
- * seen. They run the variant ({@link #runOn}), and look for the failure in the outcome ({@link #findIn}).
+ * <p>To shrink a finding, or to decide whether the patch is to blame, callers ask whether slightly different programs
+ * fail in the same way. Methods such as {@link #withLastProgram} make such a <i>variant</i>. Its {@code failure} is
+ * only what to look for: {@link #runOn} runs the variant, and {@link #findIn} tells whether the failure has occurred.
  *
- * <p>Some failures belong to no system call. These may show only in the <i>leak check</i>, which repeats the program
- * and reads kernel counters, such as the sizes of slab caches. A counter that grows in enough <i>readings</i> is a
- * leak.
+ * <p>Some failures belong to no system call. These may show only in the <i>leak check</i>, which repeats the programs
+ * and reads kernel counters, such as the sizes of slab caches. With {@code leakReadings} = 6, a counter must be seen to
+ * grow six times to count as a leak. More readings are surer, and slower.
  *
  * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
  * @param program the failing program
  */
 public record Finding(List<Program> earlier, Program program, Failure failure) {
-    /** Pass this as the number of readings to skip the leak check. */
+    /** The value of {@code leakReadings} that skips the leak check. */
     static final int NO_LEAK_CHECK = 0;
 
     public Finding {
@@ -60,15 +59,10 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
-    /**
-     * Returns a variant whose first programs are replaced by those of {@code start}. For example, if this finding has
-     * the programs P, Q, R and {@code start} has P, X, the result has P, X, R. This puts back a part that was cut off
-     * with {@link #endingWithProgram} and then changed.
-     */
-    public Finding withFirstProgramsOf(Finding start) {
+    /** Returns a variant with another program at this index of {@link #programs}. */
+    Finding withProgram(int index, Program other) {
         List<Program> programs = new ArrayList<>(programs());
-        // This overwrites the first entries, and leaves the others.
-        Collections.copy(programs, start.programs());
+        programs.set(index, other);
         return new Finding(programs.subList(0, earlier.size()), programs.get(earlier.size()), failure);
     }
 
@@ -92,7 +86,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /**
      * Runs the programs on a kernel.
      *
-     * @param leakReadings in how many readings a counter must grow to count as a leak; 0 skips the leak check
+     * @param leakReadings how often a counter must grow to count as a leak, or {@link #NO_LEAK_CHECK}
      */
     public Outcome runOn(Runner runner, int leakReadings) {
         // A failure at a call shows without the leak check.
@@ -111,8 +105,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             // An earlier program has crashed the kernel.
             return null;
         }
-        // A regression is found by comparing two kernels, so it is not among the failures of one outcome. Instead,
-        // check whether this outcome has the same bad result that the patched kernel had.
+        // The failure may be a regression: a result that is legal, but worse than on the unpatched kernel. A single
+        // outcome does not list that as a failure, so look for the result itself.
         if (Regression.isShownBy(outcome, failure)) {
             return this;
         }
@@ -125,7 +119,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Runs the programs with the full leak check. Returns the failure as this kernel shows it, or null if it does not.
+     * Runs the programs with the full leak check. Returns the failure as this kernel shows it, at whatever call and
+     * however mildly, or null if it does not show. {@link #failsAlikeOn(Runner)} is stricter.
      */
     public @Nullable Finding reproduceOn(Runner runner) {
         return findIn(runOn(runner, Runner.LEAK_READINGS));
@@ -151,16 +146,16 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Returns the number of leak readings with which to run this finding's variants. That is normally
-     * {@link Runner#FEW_LEAK_READINGS}. For a crash that belongs to no call, this method first tries a run without the
-     * leak check. If that run crashes too, the result is 0, which makes all later runs far cheaper.
+     * Returns the cheapest {@code leakReadings} with which the failure still shows. That is normally
+     * {@link Runner#FEW_LEAK_READINGS}. But a crash that belongs to no call may need no leak check at all. This method
+     * tries that once, since it makes all later runs far cheaper.
      */
     public int leakReadingsNeededOn(Runner runner) {
-        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && findIn(runOn(runner, NO_LEAK_CHECK)) != null;
-        return crashesWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
+        boolean showsWithoutLeakCheck = isCrashWithoutCall() && findIn(runOn(runner, NO_LEAK_CHECK)) != null;
+        return showsWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
     }
 
-    /** Whether the failure is a crash or a broken TLB rule that belongs to no call. */
+    /** Whether the failure is a crash or a breach of a TLB rule, and belongs to no call. */
     boolean isCrashWithoutCall() {
         return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
     }

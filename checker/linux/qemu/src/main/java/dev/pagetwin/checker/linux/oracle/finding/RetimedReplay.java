@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * The result of replaying a {@link Finding}, a failure with the programs that cause it, that was recorded on another
  * build of the kernel. Another build can shift the window of a race, or change which allocation must fail. So if the
- * recorded failure does not show at once, the replay tries <i>variants</i> of the programs with other {@link Timing}s.
+ * recorded failure does not show at once, the replay tries <i>variants</i> of the programs from {@link Timing}.
  *
  * @param outcomeAsRecorded the outcome of the programs with their recorded timing
  * @param failures the distinct failures that were seen. The recorded failure is first, if it was seen

@@ -19,16 +19,16 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>{@code delay}: after how many instructions of the call a racing thread starts ({@code race}), or the process
  *       gets SIGKILL ({@code kill});
- *   <li>{@code resume}: on a call of the racing thread, after how many instructions the first thread goes on;
+ *   <li>{@code resume}: after how many instructions of the racing thread's call the race switches back;
  *   <li>{@code fail-nth}: which of the call's allocations fails.
  * </ul>
  *
  * <p>Any patch can shift the window of a race or add an allocation, so that the recorded values miss the bug. A
  * <i>variant</i> is the same {@link Finding} with other values of the three arguments.
  *
- * <p>The streams of variants are lazy, and the caller runs each variant as it arrives. Each run adds to
- * {@link Runner#cost()}, whose unit is the work of an average call. A <i>budget</i> is in the same unit. A stream ends
- * when the runs have used up its budget.
+ * <p>There can be far more variants than there is time to run. So {@link #variants} has a <i>budget</i>, in units of
+ * {@link Runner#cost()}: an average call costs 1. Its stream is lazy. The caller runs each variant as it arrives, which
+ * raises the runner's cost, and the stream ends once the budget is spent.
  */
 public final class Timing {
     /**
@@ -75,13 +75,14 @@ public final class Timing {
 
     /**
      * Returns the variants of a finding, in two phases. The first phase changes one call at a time, from the last call
-     * backwards. The second phase shifts all calls together. Each phase has {@code budget} to spend on this runner.
+     * backwards. The second phase changes all calls by the same amount, such as every delay by 200 instructions. Each
+     * phase has {@code budget} to spend on this runner.
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long firstPhaseLimit = runner.cost() + budget;
         long secondPhaseLimit = firstPhaseLimit + budget;
-        // Making a group of variants takes runs of the kernel. So each group is a supplier, which is called only when
-        // the stream reaches it.
+        // Finding the timings worth trying for a call takes runs of the kernel. The suppliers put off these runs until
+        // the caller has tried all earlier variants, and is still looking.
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (CallPosition position : callsFromLastToFirst(finding)) {
             groups.add(() -> withOneCallRetimed(runner, finding, position, firstPhaseLimit));
@@ -110,13 +111,15 @@ public final class Timing {
         if (runner.cost() >= costLimit) {
             return Stream.empty();
         }
-        // CallRetiming changes only the last program of a finding. So cut the finding off after the call's program.
-        // withFirstProgramsOf() then appends the later programs to each variant again.
-        Finding cutOff = finding.endingWithProgram(position.program());
-        CallRetiming retiming = new CallRetiming(runner, cutOff, position.call());
+        CallRetiming retiming = retimingOf(runner, finding, position);
         return Stream.concat(retiming.withOtherFailingAllocation(), retiming.withOtherDelay())
                 .takeWhile(variant -> runner.cost() < costLimit)
-                .map(finding::withFirstProgramsOf);
+                .map(variant -> finding.withProgram(position.program(), variant.program()));
+    }
+
+    /** A {@link CallRetiming} works on the last program of a finding, so the programs after the call's are left out. */
+    private static CallRetiming retimingOf(Runner runner, Finding finding, CallPosition position) {
+        return new CallRetiming(runner, finding.endingWithProgram(position.program()), position.call());
     }
 
     /** The variants that shift all calls of the last program together, until the runner's cost reaches a limit. */
@@ -143,16 +146,16 @@ public final class Timing {
 
     /** The variants with another fail-nth, for each call of each program in turn. */
     public static Stream<Finding> allocationVariants(Runner runner, Finding finding) {
-        return IntStream.rangeClosed(0, finding.earlier().size())
-                .mapToObj(finding::endingWithProgram)
-                .flatMap(part -> allocationsOfLastProgram(runner, part))
-                .map(finding::withFirstProgramsOf);
+        return IntStream.range(0, finding.programs().size())
+                .boxed()
+                .flatMap(program -> allocationVariantsIn(runner, finding, program));
     }
 
-    /** The variants in which another allocation fails, for each call of a finding's last program in turn. */
-    private static Stream<Finding> allocationsOfLastProgram(Runner runner, Finding finding) {
-        return IntStream.range(0, finding.program().calls().size())
-                .boxed()
-                .flatMap(index -> new CallRetiming(runner, finding, index).withOtherFailingAllocation());
+    /** The variants with another fail-nth, for each call of the program with this index. */
+    private static Stream<Finding> allocationVariantsIn(Runner runner, Finding finding, int program) {
+        return IntStream.range(0, finding.programs().get(program).calls().size())
+                .mapToObj(call -> retimingOf(runner, finding, new CallPosition(program, call)))
+                .flatMap(CallRetiming::withOtherFailingAllocation)
+                .map(variant -> finding.withProgram(program, variant.program()));
     }
 }

@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Lists, in the order of time, the events that make up a breach: a kernel's violation of an {@link MmuRule}.
  *
- * <p>Every {@link Breach} has a page table store at its centre. Typical timelines are:
+ * <p>Every {@link Breach} has a page table store at its centre, and at most one other event that came too early or too
+ * late for it. Typical timelines are:
  *
  * <ul>
  *   <li>the store clears a PTE; a flush misses that PTE; the frame is freed;
@@ -27,9 +28,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>a frame gets new data and no tags; the store maps it;
  *   <li>the store alone, if it loses a dirty bit.
  * </ul>
- *
- * <p>{@link Breach#shortfall} says what was wrong with the flush, and is null if the rule needs no flush.
- * {@link Breach#other} is the one further event, such as the freeing of the frame.
  */
 public final class BreachTimeline {
     /**
@@ -43,43 +41,71 @@ public final class BreachTimeline {
 
     private final Breach breach;
     private final MmuPhrases phrases;
+
+    /** The store at the centre of the breach. */
+    private final Stored store;
+
     private final List<Item> items = new ArrayList<>();
 
     private BreachTimeline(Breach breach, MmuPhrases phrases) {
         this.breach = breach;
         this.phrases = phrases;
+        this.store = breach.store();
     }
 
     /** Returns the events of a breach, the earliest first. */
     public static List<Item> of(Breach breach, MmuPhrases phrases) {
         BreachTimeline timeline = new BreachTimeline(breach, phrases);
-        Stored store = breach.store();
-        timeline.addEventBeforeStore(store);
-        timeline.addStore(store);
-        boolean storeAloneBreaksRule = breach.other() == store;
-        if (!storeAloneBreaksRule) {
-            timeline.addFailedFlush(store);
-            timeline.addLastEvent(store);
+        Breach.Shortfall flushDefect = breach.shortfall();
+        boolean storeAloneBreaksRule = breach.other() == breach.store();
+        if (storeAloneBreaksRule) {
+            // The store that needed the flush is also the event that came too early, so nothing lies in between.
+            timeline.addStore();
+        } else if (flushDefect != null) {
+            timeline.listFailedFlush(flushDefect, breach.other());
+        } else {
+            timeline.listWithoutFlush(breach.other());
         }
         return timeline.items;
     }
 
-    /**
-     * Adds the event before the store, which only the two rules on tags have: the frame that the store maps has got new
-     * data but no tags, or tags but no barrier.
-     */
-    private void addEventBeforeStore(Stored store) {
-        String oldEntry = describeEntry(store.was());
-        MmuEvent other = breach.other();
-        // In a breach with a failed flush, new data is the reuse of the frame, which comes after the store.
-        if (breach.shortfall() == null && other instanceof Filled fill) {
-            addEvent(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
-        } else if (breach.rule() == MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
-            addEvent(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", oldEntry, oldEntry);
+    /** The store; the flush that leaves the old translation in a TLB; the event that needed it to be gone. */
+    private void listFailedFlush(Breach.Shortfall flushDefect, @Nullable MmuEvent tooEarly) {
+        String table = describeEntry(store.now());
+        String staleTlb = describeTlb(store.was(), store.now());
+        addStore();
+        Invalidated flush = breach.flush();
+        addEvent(flush, phrases.describeShortfall(flushDefect, flush), table, staleTlb);
+        if (tooEarly instanceof Stored second) {
+            addSecondStore(second, /* staleEntry= */ store.was());
+        } else if (tooEarly instanceof TagsFilled tags) {
+            addLateTags(tags);
+        } else {
+            addEvent(tooEarly, describeEventThatNeededFlush(tooEarly), table, staleTlb);
         }
     }
 
-    private void addStore(Stored store) {
+    /** The timelines of the rules that need no flush. These rules are about tags and dirty bits. */
+    private void listWithoutFlush(@Nullable MmuEvent otherEvent) {
+        if (otherEvent instanceof Filled fill) {
+            addEventWithoutStaleTlb(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", store.was());
+            addStore();
+        } else if (otherEvent instanceof TagsFilled tags && breach.rule() == MmuRule.BARRIER_AFTER_TAGS) {
+            String description = "frame " + hex(tags.frame()) + " gets tags, and no barrier follows";
+            addEventWithoutStaleTlb(tags, description, store.was());
+            addStore();
+        } else if (otherEvent instanceof TagsFilled tags) {
+            addStore();
+            addLateTags(tags);
+        } else if (otherEvent instanceof Stored second) {
+            addStore();
+            addSecondStore(second, /* staleEntry= */ null);
+        } else {
+            addStore();
+        }
+    }
+
+    private void addStore() {
         addEvent(
                 store,
                 phrases.describeStore(store, breach.rule()),
@@ -87,40 +113,26 @@ public final class BreachTimeline {
                 describeTlb(store.was(), store.now()));
     }
 
-    /** Adds the flush that has not removed the old translation, if the rule needs a flush. */
-    private void addFailedFlush(Stored store) {
-        Breach.Shortfall shortfall = breach.shortfall();
-        if (shortfall != null) {
-            Invalidated flush = breach.flush();
-            String description = phrases.describeShortfall(shortfall, flush);
-            addEvent(flush, description, describeEntry(store.now()), describeTlb(store.was(), store.now()));
-        }
+    /** @param staleEntry the old entry that a TLB may still hold, if there is one */
+    private void addSecondStore(Stored second, @Nullable Descriptor staleEntry) {
+        addEvent(
+                second,
+                phrases.describeStore(second, breach.rule()),
+                describeEntry(second.now()),
+                describeTlb(staleEntry, second.now()));
     }
 
-    /** Adds the event that completes the breach, if that comes after the store. */
-    private void addLastEvent(Stored store) {
-        MmuEvent other = breach.other();
-        boolean hasFailedFlush = breach.shortfall() != null;
-        String table = describeEntry(store.now());
-        if (other instanceof Stored second) {
-            // A second store has come too early.
-            Descriptor staleEntry = hasFailedFlush ? store.was() : null;
-            addEvent(
-                    second,
-                    phrases.describeStore(second, breach.rule()),
-                    describeEntry(second.now()),
-                    describeTlb(staleEntry, second.now()));
-        } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
-            // The tags are written only after the frame is mapped. For BARRIER_AFTER_TAGS they are written before the
-            // store, and addEventBeforeStore() has added that event.
-            addEvent(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
-        } else if (hasFailedFlush) {
-            addEvent(other, describeDeadline(other), table, describeTlb(store.was(), store.now()));
-        }
+    /** Adds tags that are written only after the store. */
+    private void addLateTags(TagsFilled tags) {
+        addEventWithoutStaleTlb(tags, "the tags of frame " + hex(tags.frame()) + " are written", store.now());
     }
 
-    /** Describes the event before which the flush should have been complete. */
-    private String describeDeadline(@Nullable MmuEvent event) {
+    /** Adds an event for which the page table and the TLB are shown with the same entry. */
+    private void addEventWithoutStaleTlb(MmuEvent event, String description, @Nullable Descriptor entry) {
+        addEvent(event, description, describeEntry(entry), describeEntry(entry));
+    }
+
+    private String describeEventThatNeededFlush(@Nullable MmuEvent event) {
         if (event instanceof Filled fill) {
             return "frame " + hex(fill.frame()) + " gets new data";
         }
