@@ -116,7 +116,7 @@ final class ConformCommand extends Command {
             }
         }
         // Add the chosen litmus tests from pagetwin's repository.
-        workloads.addAll(LitmusWorkloads.committed(this::isChosen));
+        workloads.addAll(LitmusWorkloads.fromRepository(this::isChosen));
         for (String name : names) {
             boolean isWorkload =
                     workloads.stream().anyMatch(workload -> workload.name().equals(name));

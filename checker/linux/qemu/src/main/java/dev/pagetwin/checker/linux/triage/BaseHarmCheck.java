@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.triage.Attempt.Answer;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import java.util.HashSet;
@@ -53,11 +53,11 @@ final class BaseHarmCheck {
      */
     void checkUntriedTimings(Finding finding, List<Attempt> log) {
         boolean isAlreadyChecked = log.stream().anyMatch(BaseHarmCheck::hasTriedAllTimings) && !stop.shouldStop();
-        if (isAlreadyChecked || !Timing.dependsOnTiming(finding)) {
+        if (isAlreadyChecked || !Retiming.dependsOnTiming(finding)) {
             return;
         }
         boolean isHarmful = stop.shouldStop()
-                || Timing.variants(base, finding, Timing.DEFAULT_BUDGET)
+                || Retiming.variants(base, finding, Retiming.DEFAULT_BUDGET)
                         .anyMatch(variant -> stop.shouldStop() || showsSecurityBug(variant));
         if (isHarmful) {
             harmfulWhenRetimed.add(finding);

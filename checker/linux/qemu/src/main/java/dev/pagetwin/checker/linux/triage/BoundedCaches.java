@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.LeakDetector.CacheGrowth;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -41,7 +41,7 @@ final class BoundedCaches {
      * an error path could pass for a bounded cache: it stops growing once later runs miss the race or the error path.
      */
     boolean fillsBoundedCache(Finding finding) {
-        Finding untimed = Timing.withoutRacesAndInjections(finding);
+        Finding untimed = Retiming.withoutRacesAndInjections(finding);
         if (slabCacheGrowth(untimed) != CacheGrowth.STOPS) {
             return false;
         }
@@ -55,7 +55,7 @@ final class BoundedCaches {
      * what {@code fillsBoundedCache} has just run, the answer is false without another run.
      */
     boolean leaksBeforeShrinking(Finding original, Finding shrunk) {
-        boolean isAlreadyMeasured = original.equals(Timing.withoutRacesAndInjections(shrunk));
+        boolean isAlreadyMeasured = original.equals(Retiming.withoutRacesAndInjections(shrunk));
         return !isAlreadyMeasured && slabCacheGrowth(original) == CacheGrowth.CONTINUES;
     }
 

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
@@ -94,7 +94,7 @@ final class NearbyInquiry {
      * the base needs another timing: the nearby programs keep the timing that fails on the patched kernel.
      */
     private boolean mayHaveMissedOldBug() {
-        return Timing.dependsOnTiming(disputed.trimmed()) || sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
+        return Retiming.dependsOnTiming(disputed.trimmed()) || sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
 
     private boolean baseIsKnownToHaveThisCrash() {
@@ -108,7 +108,7 @@ final class NearbyInquiry {
      * that resembles a security bug of the base, and only if nothing else keeps the program private anyway.
      */
     private boolean needsRetimedSweep() {
-        return Timing.dependsOnTiming(disputed.trimmed())
+        return Retiming.dependsOnTiming(disputed.trimmed())
                 && disputed.deservesExhaustiveSweeps()
                 && publication.isAllowed();
     }
@@ -125,7 +125,7 @@ final class NearbyInquiry {
      * judged it to be a different bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
-        return Timing.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
+        return Retiming.nearestVariants(disputed.base(), nearby).stream().anyMatch(this::baseHasBugIn)
                 && !sameBugCheck.failsOnBase(nearby.program());
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 
 /**
@@ -26,7 +26,7 @@ record PublicationCheck(DisputedFailure disputed, BaseSweeps sweeps, boolean tim
         if (!disputed.resemblesSecurityBugOfBase()) {
             return true;
         }
-        boolean allTimingsTried = !Timing.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
+        boolean allTimingsTried = !Retiming.dependsOnTiming(disputed.trimmed()) || timingSweepsWereExhaustive();
         return allTimingsTried && !sweeps.wasCutShort(Question.NEARBY_PROGRAMS);
     }
 

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.oracle.finding.Retiming;
 import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
@@ -52,8 +52,8 @@ final class VariantInquiry {
     /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     Optional<Judgement> tryOtherTimings() {
         // The budget limits the work that the variants may take. A possible security bug can get a larger budget.
-        int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Timing.DEFAULT_BUDGET;
-        Stream<Finding> variants = Timing.variants(base, trimmed, budget);
+        int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Retiming.DEFAULT_BUDGET;
+        Stream<Finding> variants = Retiming.variants(base, trimmed, budget);
         Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
         if (retimed == null) {
             return Optional.empty();
@@ -88,7 +88,7 @@ final class VariantInquiry {
         if (!disputed.isLeak()) {
             return 0;
         }
-        Stream<Finding> withOtherFailedAllocation = Timing.allocationVariants(runner, leak);
+        Stream<Finding> withOtherFailedAllocation = Retiming.allocationVariants(runner, leak);
         return withOtherFailedAllocation
                 .filter(variant -> disputed.showsAgain(runner, variant))
                 .count();
@@ -105,7 +105,7 @@ final class VariantInquiry {
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
         Finding disturbed = sweeps.findWithinBudget(
                 Question.OTHER_FRAMES,
-                Timing.DEFAULT_BUDGET,
+                Retiming.DEFAULT_BUDGET,
                 variants,
                 variant -> variant.failsAlikeOn(base, disputed.leakReadings()));
         return disturbed == null ? Optional.empty() : Optional.of(disputed.excusePatch(Rule.OTHER_FRAMES));

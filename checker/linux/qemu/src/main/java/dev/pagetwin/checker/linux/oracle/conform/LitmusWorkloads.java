@@ -36,7 +36,7 @@ public final class LitmusWorkloads {
      *
      * @param isChosen selects tests by their name, which is {@code directory/file} without the extension
      */
-    public static List<KernelWorkload> committed(Predicate<String> isChosen) {
+    public static List<KernelWorkload> fromRepository(Predicate<String> isChosen) {
         Path counterexamples = LinuxCounterexamples.directory();
         List<KernelWorkload> workloads = new ArrayList<>();
         for (Path directory : List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("example"))) {

@@ -151,12 +151,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * tries that once, since it makes all later runs far cheaper.
      */
     public int leakReadingsNeededOn(Runner runner) {
-        boolean showsWithoutLeakCheck = isCrashWithoutCall() && findIn(runOn(runner, NO_LEAK_CHECK)) != null;
+        boolean showsWithoutLeakCheck = isCrashOrBreachWithoutCall() && findIn(runOn(runner, NO_LEAK_CHECK)) != null;
         return showsWithoutLeakCheck ? NO_LEAK_CHECK : Runner.FEW_LEAK_READINGS;
     }
 
     /** Whether the failure is a crash or a breach of a TLB rule, and belongs to no call. */
-    boolean isCrashWithoutCall() {
+    boolean isCrashOrBreachWithoutCall() {
         return failure.source().hasKernelStack() && failure.call() == Failure.NO_CALL;
     }
 }

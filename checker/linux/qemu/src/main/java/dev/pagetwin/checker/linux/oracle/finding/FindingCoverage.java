@@ -18,7 +18,7 @@ public record FindingCoverage(Finding finding) {
         BitSet executed = new BitSet();
         Outcome outcome = finding.runOn(runner, Finding.NO_LEAK_CHECK);
         outcome.trace().addCoverageSincePauseTo(executed);
-        if (finding.isCrashWithoutCall() && !outcome.hasCrashed()) {
+        if (finding.isCrashOrBreachWithoutCall() && !outcome.hasCrashed()) {
             Trace deferredWork = runner.vm().settle();
             deferredWork.addCoverageSincePauseTo(executed);
             String file = finding.failure().counterFile();

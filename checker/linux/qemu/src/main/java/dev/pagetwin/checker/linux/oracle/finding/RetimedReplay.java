@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * The result of replaying a {@link Finding}, a failure with the programs that cause it, that was recorded on another
  * build of the kernel. Another build can shift the window of a race, or change which allocation must fail. So if the
- * recorded failure does not show at once, the replay tries <i>variants</i> of the programs from {@link Timing}.
+ * recorded failure does not show at once, the replay tries <i>variants</i> of the programs from {@link Retiming}.
  *
  * @param outcomeAsRecorded the outcome of the programs with their recorded timing
  * @param failures the distinct failures that were seen. The recorded failure is first, if it was seen
@@ -54,7 +54,7 @@ public record RetimedReplay(Outcome outcomeAsRecorded, List<Finding> failures, i
 
     /** Runs variants until one shows the recorded failure. Adds to {@code found}, and returns how many have run. */
     private static long tryOtherTimings(Runner runner, Finding finding, List<Finding> found) {
-        long misses = Timing.variants(runner, finding, Timing.DEFAULT_BUDGET)
+        long misses = Retiming.variants(runner, finding, Retiming.DEFAULT_BUDGET)
                 .takeWhile(variant -> {
                     Outcome outcome = variant.runOn(runner, Runner.LEAK_READINGS);
                     boolean reproduces = collectNewFailures(variant, outcome, found);

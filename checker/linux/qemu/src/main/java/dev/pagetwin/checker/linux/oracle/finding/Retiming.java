@@ -30,14 +30,14 @@ import java.util.stream.Stream;
  * {@link Runner#cost()}: an average call costs 1. Its stream is lazy. The caller runs each variant as it arrives, which
  * raises the runner's cost, and the stream ends once the budget is spent.
  */
-public final class Timing {
+public final class Retiming {
     /**
      * The usual budget for each of the two phases of {@link #variants}. It suffices for all races of a minimised
      * program, but only for the last few races of a long program.
      */
     public static final int DEFAULT_BUDGET = 30_000;
 
-    private Timing() {}
+    private Retiming() {}
 
     /**
      * Whether timing affects a finding, that is, whether one of its calls has an argument that depends on the build.
@@ -45,13 +45,13 @@ public final class Timing {
     public static boolean dependsOnTiming(Finding finding) {
         return finding.programs().stream()
                 .flatMap(program -> program.calls().stream())
-                .anyMatch(Timing::isTimed);
+                .anyMatch(Retiming::isTimed);
     }
 
     /** The programs of a finding without their races, signals and injected failures. */
     public static Finding withoutRacesAndInjections(Finding finding) {
         List<Program> earlier =
-                finding.earlier().stream().map(Timing::withoutRacesAndInjections).toList();
+                finding.earlier().stream().map(Retiming::withoutRacesAndInjections).toList();
         return new Finding(earlier, withoutRacesAndInjections(finding.program()), finding.failure());
     }
 
@@ -126,7 +126,7 @@ public final class Timing {
     private static Stream<Finding> withAllCallsShifted(Runner runner, Finding finding, long costLimit) {
         List<Call> calls = finding.program().calls();
         // With a single timed call, the first phase has already tried its other timings.
-        if (calls.stream().filter(Timing::isTimed).count() < 2) {
+        if (calls.stream().filter(Retiming::isTimed).count() < 2) {
             return Stream.empty();
         }
         return UniformShifts.of(finding).takeWhile(variant -> runner.cost() < costLimit);
