@@ -56,7 +56,8 @@ public final class Corpus {
     /**
      * A transition that brought something new, such as kernel code that had not run before.
      *
-     * @param rank how valuable the transition is, with 0 as the best: the ordinal of its best {@link Novelty}
+     * @param rank how valuable the transition is, with 0 as the best: the position of its best {@link Novelty} in that
+     *     enum, which lists the most valuable first
      */
     public record NovelTransition(Transition transition, Distance distance, int rank) {}
 
@@ -65,7 +66,7 @@ public final class Corpus {
     private final ValidStartStates validStartStates;
 
     private final TransitionLog log = new TransitionLog();
-    private final PatchProgress progress;
+    private final PatchProgress patchProgress;
     private final PathOdds pathOdds = new PathOdds();
     private final NoveltyTracker noveltyTracker;
     private final List<NovelTransition> novelTransitions = new ArrayList<>();
@@ -80,14 +81,14 @@ public final class Corpus {
     /**
      * Creates an empty corpus.
      *
-     * @param buildsIndex true if the search only records which calls reach each function of the unpatched kernel. Such
-     *     a search needs nothing but the code that each call runs
+     * @param buildsIndex true if the search looks for no bugs, and only builds the <em>index</em>: a record of which
+     *     calls reach each function of the unpatched kernel. The generators read this to plan their tests accordingly
      */
     public Corpus(Kernels kernels, boolean buildsIndex) {
         this.kernels = kernels;
         this.buildsIndex = buildsIndex;
         this.validStartStates = new ValidStartStates(kernels.features());
-        this.progress = new PatchProgress(kernels);
+        this.patchProgress = new PatchProgress(kernels);
         this.noveltyTracker = new NoveltyTracker(kernels.patch(), differingStates);
     }
 
@@ -97,7 +98,6 @@ public final class Corpus {
         total.branches().addAll(result.branches());
         total.statistics().add(result.statistics());
         total.replayed().addAll(result.replayed());
-        // schedules() has the races between two calls that the job has run without a failure.
         result.schedules().forEach(passedRace -> statesWithPassedRace.add(passedRace.from()));
         differingStates.countCallsInQueuedStates(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
@@ -114,11 +114,11 @@ public final class Corpus {
             return;
         }
         changesBehaviour |= transition.hasDifferences() && transition.ranPatch();
-        Distance distance = progress.add(transition, executed);
+        Distance distance = patchProgress.add(transition, executed);
 
         // PathOdds learns only from calls that have entered a changed function at least once, in any state. Other calls
         // say nothing about which states lead to the patch.
-        if (transition.hasCall() && progress.nearestDistanceOf(transition.move()) != Distance.ELSEWHERE) {
+        if (transition.hasCall() && patchProgress.nearestDistanceOf(transition.move()) != Distance.ELSEWHERE) {
             pathOdds.add(transition, distance);
         }
 
@@ -168,14 +168,14 @@ public final class Corpus {
 
     /** The greatest distance at which transitions are still worth further tests. It shrinks as the patch is covered. */
     public Distance maxUsefulDistance() {
-        return progress.maxUsefulDistance(total.coverage());
+        return patchProgress.maxUsefulDistance(total.coverage());
     }
 
     /**
      * Returns how near this call has ever come to the patch, whatever the state, the process and the range of pages.
      */
     public Distance nearestDistanceOf(Move move) {
-        return progress.nearestDistanceOf(move);
+        return patchProgress.nearestDistanceOf(move);
     }
 
     /**
@@ -188,7 +188,7 @@ public final class Corpus {
 
     /** Whether a transition has run changed code without the help of fault injection. */
     public boolean hasRunPatchWithoutInjection() {
-        return progress.hasRunPatchWithoutInjection();
+        return patchProgress.hasRunPatchWithoutInjection();
     }
 
     /**
@@ -201,7 +201,8 @@ public final class Corpus {
 
     /** Whether a call has taken a new path through the patch in the last third of the budget spent so far. */
     public boolean hasRecentlyFoundNewPath() {
-        return 3 * noveltyTracker.stepsAtLastNewPath() > 2 * total.steps();
+        long stepsSinceNewPath = total.steps() - noveltyTracker.stepsAtLastNewPath();
+        return 3 * stepsSinceNewPath < total.steps();
     }
 
     // Queries for the report.

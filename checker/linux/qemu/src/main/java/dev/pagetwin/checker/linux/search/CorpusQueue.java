@@ -35,10 +35,8 @@ public final class CorpusQueue {
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /**
-     * This many points of {@link Transition#complexity} give a penalty of 1. One earlier call adds that many points.
-     */
-    private static final int COMPLEXITY_PER_CALL = 2;
+    /** A penalty of 1 for each earlier call, which adds two points to the {@link Transition#complexity}. */
+    private static final int COMPLEXITY_POINTS_PER_PENALTY = 2;
 
     /** The penalty for a program whose results the specification leaves undefined, so that they cannot be checked. */
     private static final int PENALTY_IF_UNCHECKED = 2;
@@ -113,7 +111,7 @@ public final class CorpusQueue {
 
     /** Takes the next turn. Returns null if no transition is waiting. */
     public @Nullable Turn nextTurn() {
-        return takeTurn(transition -> true);
+        return takeTurnAmong(transition -> true);
     }
 
     /** Takes the next turn, and returns its transition or null. */
@@ -146,9 +144,11 @@ public final class CorpusQueue {
         }
         Dimension.Value value = first.from().start().get(dimension);
         List<Transition> taken = new ArrayList<>(List.of(first));
+        Predicate<Transition> hasSameValue =
+                transition -> transition.from().start().values().contains(value);
         for (int i = 1; i < count; i++) {
-            Turn turn =
-                    takeTurn(transition -> transition.from().start().values().contains(value));
+            // One group may have no such transition while others do, so a miss does not end the loop.
+            Turn turn = takeTurnAmong(hasSameValue);
             if (turn != null) {
                 taken.add(turn.transition);
             }
@@ -166,7 +166,7 @@ public final class CorpusQueue {
     }
 
     /** Gives a turn to the best acceptable candidate, chosen alternately from all and from one group. Null if none. */
-    private @Nullable Turn takeTurn(Predicate<Transition> isAcceptable) {
+    private @Nullable Turn takeTurnAmong(Predicate<Transition> isAcceptable) {
         queueNewTransitions();
         Distance limit = corpus.maxUsefulDistance();
         List<Candidate> contenders = choosesByGroupNext ? leastServedGroup(limit) : candidates;
@@ -184,8 +184,9 @@ public final class CorpusQueue {
     }
 
     /**
-     * Returns the members of the group that has had the fewest turns. A group counts only if its first member is within
-     * the distance {@code limit}. If no group counts, all candidates are returned.
+     * Returns the members of the group that has had the fewest turns, among the groups within the distance
+     * {@code limit}. The distance of a group is taken from its oldest member. If there is no such group, all candidates
+     * are returned.
      */
     private List<Candidate> leastServedGroup(Distance limit) {
         List<Candidate> leastServed = candidates;
@@ -249,7 +250,7 @@ public final class CorpusQueue {
         int penalty = PENALTY_PER_DISTANCE * candidate.novel.distance().ordinal();
         penalty += candidate.novel.rank();
         penalty += candidate.turns;
-        penalty += candidate.complexity / COMPLEXITY_PER_CALL;
+        penalty += candidate.complexity / COMPLEXITY_POINTS_PER_PENALTY;
         penalty += SearchBudget.costPenalty(transition.steps());
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
         // An UNCHECKED program is less useful, since its results cannot be checked. A transition of the best rank is

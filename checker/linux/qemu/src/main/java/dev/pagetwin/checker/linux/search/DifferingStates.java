@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * is not yet a bug, so the search makes further system calls in these states to find out whether it does harm.
  *
  * <p>A {@link State} is described by how to reach it: a start state, such as a swapped-out folio, and a list of calls.
- * Each call is a {@link Move}. Suppose that after a fork, only the unpatched kernel has saved tags for a page:
+ * Each call is a {@link Move}. Suppose that after a fork, a page has saved tags only on the unpatched kernel:
  *
  * <ol>
  *   <li>{@link #add} queues the state "swapped out; fork". There are far more states than the search can test, so each
@@ -38,6 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
     private static final int MAX_CHAIN_CALLS = 8;
+
+    private static final Rank LOWEST_RANK = Rank.NEW_PAIR;
 
     /** A state's penalty grows by this much for each {@link Rank} below the best. Each call of its chain adds 1. */
     private static final int PENALTY_PER_RANK = 2;
@@ -54,8 +56,8 @@ public final class DifferingStates {
     /**
      * A state in which the kernels differ, and in which further calls are to be made.
      *
-     * @param differing the properties of the pages that only one kernel has, such as {@code -saved tags}. Empty if only
-     *     a call's result, a VMA or a counter differs.
+     * @param differing the properties of pages that only one kernel has, such as {@code -saved tags}. Empty if only a
+     *     call's result, a VMA or a counter differs
      * @param callsInChain how many calls were made since the kernels first differed
      * @param isNewDifference whether no earlier state differed in the same properties
      */
@@ -69,17 +71,17 @@ public final class DifferingStates {
      *
      * @param arrival the order of arrival, which breaks ties in favour of the older state
      */
-    private record Waiting(DifferingState queued, int penalty, int arrival) {}
+    private record Entry(DifferingState candidate, int penalty, int arrival) {}
 
     /** The states that wait for a turn. */
-    private final Queue<Waiting> waiting =
-            new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::arrival));
+    private final Queue<Entry> waiting =
+            new PriorityQueue<>(Comparator.comparingInt(Entry::penalty).thenComparingInt(Entry::arrival));
 
     /**
      * The states whose turn is still running. Such a state is kept out of the queue until the turn has ended, since the
      * turn may find better states to test next.
      */
-    private final Map<State, Waiting> running = new HashMap<>();
+    private final Map<State, Entry> inTurn = new HashMap<>();
 
     /** Every state that has ever been queued for a turn. */
     private final Map<State, DifferingState> everQueued = new HashMap<>();
@@ -87,16 +89,17 @@ public final class DifferingStates {
     /** Tells how much is new about a state. */
     private final DifferenceRanker ranker = new DifferenceRanker();
 
-    /** The states that also wait for another kind of test; see {@link #nextForPagingRules}. */
+    /**
+     * A second queue of the differing states, independent of the turns. Its tests check that reclaim and mlock still
+     * work in each state; see {@link #nextForPagingRules}.
+     */
     private final PagingCheckQueue pagingChecks = new PagingCheckQueue();
 
     /** The states that start a chain with a new kind of difference; see {@link #causes()}. */
     private final List<DifferingState> causes = new ArrayList<>();
 
-    /**
-     * For each list of {@link DifferingState#differing} properties, the calls after which other properties differed.
-     */
-    private final Map<List<String>, Set<Move>> movesChangingDifference = new HashMap<>();
+    /** The answers of {@link #movesThatChanged}. */
+    private final Map<List<String>, Set<Move>> movesByChangedDifference = new HashMap<>();
 
     private final ChainStatistics statistics = new ChainStatistics();
 
@@ -115,8 +118,8 @@ public final class DifferingStates {
         }
         int callsInChain = previousInChain == null ? 0 : previousInChain.callsInChain + 1;
         if (callsInChain >= MAX_CHAIN_CALLS) {
-            // Such a state is not ranked. NEW_PAIR is the lowest rank.
-            pagingChecks.add(state, Rank.NEW_PAIR);
+            // The chain is too long for another turn, so the state gets only the paging check, with the lowest rank.
+            pagingChecks.add(state, LOWEST_RANK);
             return;
         }
         Rank rank = ranker.recordAndRank(difference);
@@ -125,19 +128,21 @@ public final class DifferingStates {
             return;
         }
         pagingChecks.add(state, rank);
-        DifferingState queued = new DifferingState(
-                state, difference.differing(), callsInChain, /* isNewDifference= */ rank == Rank.NEW_DIFFERENCE);
-        enqueue(queued, penalty(difference, rank, callsInChain));
+        boolean isNewDifference = rank == Rank.NEW_DIFFERENCE;
+        DifferingState candidate = new DifferingState(state, difference.differing(), callsInChain, isNewDifference);
+        enqueue(candidate, penalty(difference, rank, callsInChain));
+
         boolean startsChain = callsInChain == 0;
-        if (startsChain && (rank == Rank.NEW_DIFFERENCE || rank == Rank.NEW_FACT)) {
-            causes.add(queued);
+        boolean isKnownDifferenceOnNewKindOfPage = rank == Rank.NEW_FACT;
+        if (startsChain && (isNewDifference || isKnownDifferenceOnNewKindOfPage)) {
+            causes.add(candidate);
         }
     }
 
     /** Records the last call of {@code now} for {@link #movesThatChanged}, if other properties differ since then. */
     private void rememberIfDifferenceChanged(DifferingState before, PageDifference now) {
         if (!before.differing.equals(now.differing())) {
-            movesChangingDifference
+            movesByChangedDifference
                     .computeIfAbsent(before.differing, absent -> new LinkedHashSet<>())
                     .add(now.after().lastMove());
         }
@@ -151,8 +156,8 @@ public final class DifferingStates {
     }
 
     /**
-     * Queues a state because it is the first in which a certain observable, such as a counter or a call's result,
-     * differs. The pages need not differ yet: a wrong flag of a VMA, for example, may affect them only in a later call.
+     * Queues a state, with no penalty, in which some counter, call's result or the like differs for the first time. The
+     * pages need not differ yet: a wrong flag of a VMA, for example, may affect them only in a later call.
      */
     void addFirstOfObservable(State state) {
         enqueue(
@@ -162,9 +167,9 @@ public final class DifferingStates {
     }
 
     /** Queues a state for a turn, unless it has been queued before. */
-    private void enqueue(DifferingState queued, int penalty) {
-        if (everQueued.putIfAbsent(queued.state, queued) == null) {
-            waiting.add(new Waiting(queued, penalty, everQueued.size()));
+    private void enqueue(DifferingState candidate, int penalty) {
+        if (everQueued.putIfAbsent(candidate.state, candidate) == null) {
+            waiting.add(new Entry(candidate, penalty, /* arrival= */ everQueued.size()));
         }
     }
 
@@ -179,23 +184,24 @@ public final class DifferingStates {
      * @return null if no differing state has a call left
      */
     public @Nullable Turn nextTurn(Function<DifferingState, List<Move>> chooseMoves) {
-        for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-            DifferingState queued = next.queued;
-            List<Move> moves = chooseMoves.apply(queued);
+        for (Entry next = waiting.poll(); next != null; next = waiting.poll()) {
+            DifferingState candidate = next.candidate;
+            List<Move> moves = chooseMoves.apply(candidate);
             if (moves.isEmpty()) {
                 continue;
             }
-            if (!queued.differing.isEmpty()) {
-                running.put(queued.state, new Waiting(queued, next.penalty + PENALTY_PER_TURN, next.arrival));
+            boolean pagesDiffer = !candidate.differing.isEmpty();
+            if (pagesDiffer) {
+                inTurn.put(candidate.state, new Entry(candidate, next.penalty + PENALTY_PER_TURN, next.arrival));
             }
-            return new Turn(queued.state, moves);
+            return new Turn(candidate.state, moves);
         }
         return null;
     }
 
     /** Puts a state back into the queue after its turn. Does nothing if it has no running turn. */
     public void endTurn(State state) {
-        Waiting ended = running.remove(state);
+        Entry ended = inTurn.remove(state);
         if (ended != null) {
             waiting.add(ended);
         }
@@ -225,11 +231,11 @@ public final class DifferingStates {
     }
 
     /**
-     * Returns the calls that were made in a state with these differing properties, and after which other properties
-     * differed. Such a call evidently depends on the properties.
+     * Returns the calls that have turned this difference into another, and so evidently depend on it. For example, if
+     * {@code -saved tags} differed before an mremap and something else differed after it, the mremap is such a call.
      */
-    public Set<Move> movesThatChanged(List<String> differing) {
-        return movesChangingDifference.getOrDefault(differing, Set.of());
+    public Set<Move> movesThatChanged(List<String> differingProperties) {
+        return movesByChangedDifference.getOrDefault(differingProperties, Set.of());
     }
 
     // Statistics for the report.
@@ -241,10 +247,10 @@ public final class DifferingStates {
     void countCallsInQueuedStates(JobResult result) {
         for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
-            DifferingState queued = everQueued.get(transition.from());
+            DifferingState before = everQueued.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
-            if (queued != null && isReadBack && transition.hasCallWithoutInjectedFailure()) {
-                statistics.addCall(queued, transition.after());
+            if (before != null && isReadBack && transition.hasCallWithoutInjectedFailure()) {
+                statistics.addCall(before, transition.after());
             }
         }
     }
@@ -280,7 +286,7 @@ public final class DifferingStates {
             return followed.size();
         }
 
-        /** The number of calls that were made in a differing state, and then read back. */
+        /** The number of different chains that were tested. Each further call in a differing state ends one chain. */
         public long chainCount() {
             return chainEnds.size();
         }

@@ -19,14 +19,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The findings and statistics of a {@link Job}, which is a batch of tests on a real kernel. The result starts
  * {@link #empty}, and the job adds to its lists as it runs. Each kind of job fills only some of them. The <em>base</em>
- * is the kernel without the patch.
+ * is the kernel without the patch. The names of all components in this file are keys in the JSON that is saved to disk
+ * and sent to a cluster.
  *
  * @param transitions the tests of a single call in a given state of memory
  * @param pageDifferences the states of memory whose pages differ from those on the base
  * @param randomCalls the calls of random programs
- * @param schedules the races that have passed
+ * @param schedules the races that have passed, once for each timing
  * @param replayed the verdicts on saved counterexamples
- * @param answers the outcomes of the runs of a litmus test, which is a short hand-written program
+ * @param answers the runs of a litmus test, which is a short hand-written program, grouped by their outcome
  * @param points the moments at which a racing call of a litmus test can be preempted
  * @param failures the programs that have failed
  * @param errors the message of QEMU's error, if QEMU failed after the job had found a failure of the kernel
@@ -78,7 +79,7 @@ public record JobResult(
      * One call that the job has tested in a given state of memory.
      *
      * @param code the kernel code that the call ran
-     * @param key a digest of the state after the call; empty unless the pages were compared
+     * @param key a digest by which equal states after the call are recognised; empty unless the pages were compared
      */
     public record TestedTransition(Transition transition, Code code, String key) {}
 
@@ -89,8 +90,8 @@ public record JobResult(
      * @param after the state after the last call
      * @param differing the properties of pages that only one of the kernels has. For example, {@code -saved tags} means
      *     that only the base has saved tags
-     * @param ofBase each property that at least one page has on the base
-     * @param key a digest of the VMAs, and of the pages on both kernels
+     * @param ofBase all properties that pages have on the base, whether they differ or not
+     * @param key a digest of the VMAs, and of the pages on both kernels, by which equal states are recognised
      * @param steps the cost of reaching the state
      * @param ranPatch whether the last call ran changed code
      */
@@ -111,7 +112,7 @@ public record JobResult(
      * @param from the state before the race
      * @param reach the part of the patch that the race ran
      * @param code the code that the race ran in the changed functions; all code that it ran if there is no patch
-     * @param points at how many instructions the first call can be interrupted
+     * @param points the length of the first call: the number of instructions at which it can be interrupted
      */
     public record Schedule(State from, Race race, Reach reach, Code code, int points) {}
 

@@ -35,9 +35,9 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      * Returns a check with one program for each transition, or null if there are none. Each program builds the state,
      * makes the call, and then reads the pages back.
      */
-    public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities kernel) {
+    public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities features) {
         List<Program> programs = transitions.stream()
-                .map(transition -> transition.addressSpaceAfter(kernel))
+                .map(transition -> transition.addressSpaceAfter(features))
                 .map(space -> space.programFollowedBy(space.readBackCalls()))
                 .toList();
         return programs.isEmpty() ? null : new LeakCheck(programs, transitions);
@@ -47,11 +47,14 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     public void run(Worker worker) {
         List<Outcome> outcomes = runAndCheck(worker, programs);
         worker.count(Counter.CHECKED_FOR_LEAKS, outcomes.size());
-        hideTransitionsWithSecurityBugs(worker.result());
+        recordPrivateFailures(worker.result());
     }
 
-    /** A possible security bug must stay secret. Marks its transition, so that no report names the call. */
-    private void hideTransitionsWithSecurityBugs(JobResult result) {
+    /**
+     * A possible security bug must stay secret. So its transition is added to the result as a private failure, which
+     * keeps reports from naming the call.
+     */
+    private void recordPrivateFailures(JobResult result) {
         for (JobResult.Failed failed : result.failures()) {
             int index = programs.indexOf(failed.program());
             boolean hasTransition = 0 <= index && index < transitions.size();
@@ -71,8 +74,10 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         List<Outcome> outcomes = new ArrayList<>();
         // The programs since the last boot, without one that has crashed the kernel.
         List<Program> batch = new ArrayList<>();
-        for (int i = 0; i < programs.size() && !worker.shouldStop(); i++) {
-            Program program = programs.get(i);
+        for (Program program : programs) {
+            if (worker.shouldStop()) {
+                return outcomes;
+            }
             if (batch.isEmpty()) {
                 runner.reset(program.setup());
             }
@@ -81,28 +86,23 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             worker.result().statistics().addChecks(outcome);
             worker.reportFailures(batch, outcome, /* theirs= */ null);
 
-            if (outcome.hasCrashed()) {
-                if (!batch.isEmpty()) {
-                    // The crash has lost the counters, so the batch has to run again from the boot.
-                    reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftFromBoot());
-                    batch.clear();
-                }
-            } else {
+            if (!outcome.hasCrashed()) {
                 batch.add(program);
-                if (i == programs.size() - 1) {
-                    // The batch has just run, so the counters can be read at once.
-                    reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftAfterFirstRound());
-                    batch.clear();
-                }
+            } else if (!batch.isEmpty()) {
+                // The crash has lost the counters, so the programs before it have to run again.
+                reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftFromBoot());
+                batch.clear();
             }
+        }
+        if (!batch.isEmpty()) {
+            reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftAfterFirstRound());
         }
         return outcomes;
     }
 
-    /** {@code growth} tells how far the leak counters have grown ("drifted") during the batch. */
     private static void reportLeaks(Worker worker, List<Program> batch, CounterReading growth) {
         worker.result().statistics().addLeakCheck(growth.usage());
-        new CulpritSearch(worker, worker.tested().runner()).explain(batch, growth);
+        new CulpritSearch(worker, worker.tested().runner()).reportCulprits(batch, growth);
     }
 
     /**
@@ -115,13 +115,25 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      */
     private record CulpritSearch(Worker worker, Runner runner) {
         /** Does nothing if no counter has grown and the kernel has not crashed. */
-        void explain(List<Program> programs, CounterReading growth) {
+        void reportCulprits(List<Program> programs, CounterReading growth) {
             Set<LeakCounter> grown = Set.copyOf(growth.usage().counters().keySet());
             Failure crash = growth.crash();
-            if (crash != null && !growth.programsUntilCrash().isEmpty()) {
+            boolean hasCrashedInProgram = !growth.programsUntilCrash().isEmpty();
+            if (crash != null && hasCrashedInProgram) {
                 blameLastProgram(growth.programsUntilCrash(), crash);
-            } else if ((crash != null || !grown.isEmpty()) && !worker.shouldStop()) {
-                narrowDown(programs, grown);
+                return;
+            }
+            boolean isClean = crash == null && grown.isEmpty();
+            if (isClean || worker.shouldStop()) {
+                return;
+            }
+            List<Program> others = reportThoseThatFailAlone(programs, grown);
+            boolean hasFoundCulprit = others.size() < programs.size();
+            if (!hasFoundCulprit) {
+                repeatAndReport(programs);
+            } else if (!others.isEmpty()) {
+                // The other programs may have a leak of their own.
+                reportCulprits(others, runner.leakDetector(others).quickDriftFromBoot());
             }
         }
 
@@ -135,24 +147,21 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             worker.result().failures().add(new JobResult.Failed(finding));
         }
 
-        private void narrowDown(List<Program> programs, Set<LeakCounter> grown) {
-            List<Program> unexplained = new ArrayList<>(programs);
+        /** Reports the programs that leak or crash without the rest of the batch, and returns the other programs. */
+        private List<Program> reportThoseThatFailAlone(List<Program> programs, Set<LeakCounter> grown) {
+            List<Program> others = new ArrayList<>(programs);
+            if (programs.size() == 1) {
+                // There is nothing to single out. The caller repeats the whole batch, which is this program alone.
+                return others;
+            }
             // A suspect is a program that moves one of the grown counters, or crashes the kernel.
-            List<Program> suspects = programs.size() == 1
-                    ? List.of()
-                    : runner.leakDetector(programs).findSuspects(grown);
-            for (Program suspect : suspects) {
+            for (Program suspect : runner.leakDetector(programs).findSuspects(grown)) {
                 boolean failsAlone = repeatAndReport(List.of(suspect));
                 if (failsAlone) {
-                    unexplained.remove(suspect);
+                    others.remove(suspect);
                 }
             }
-            boolean hasFoundCulprit = unexplained.size() < programs.size();
-            if (!hasFoundCulprit) {
-                repeatAndReport(programs);
-            } else if (!unexplained.isEmpty()) {
-                explain(unexplained, runner.leakDetector(unexplained).quickDriftFromBoot());
-            }
+            return others;
         }
 
         /**

@@ -17,14 +17,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs test programs on one kernel in a VM, and counts the work that they cost. The class wraps a {@link Runner} for
- * the duration of one {@link Job}, a batch of tests. Work is counted in <em>steps</em>, each about the cost of one
- * system call. Not thread-safe.
+ * the duration of one {@link Job}, a batch of tests. Not thread-safe.
  *
  * <p>A job usually tries many calls in one state of memory, so its programs share a <em>prefix</em> that builds the
  * state. {@link #enter} runs the prefix, pauses the guest and saves a snapshot of it. {@link #resume} then runs further
  * calls from there.
  *
- * <p>The count of work does not depend on earlier jobs, so a job costs the same wherever it runs.
+ * <p>Work is reported in <em>steps</em>, each about the cost of one system call. It has two sources: this class counts
+ * the guest instructions of prefixes and of the calls after them, and the runner counts the {@link Runner#cost} of
+ * whole programs, which use no snapshot. The count does not depend on earlier jobs, so a job costs the same wherever it
+ * runs.
  */
 public final class MeteredKernel {
     /** How many units of {@link Runner#cost} make one step. */
@@ -39,10 +41,7 @@ public final class MeteredKernel {
     /** The cached results of {@link #profile}. The key is the whole program: the prefix, and then the call. */
     private final Map<Program, Profile> profiles = new HashMap<>();
 
-    /**
-     * The work of running prefixes and the calls after them, in guest instructions. The work of whole programs, which
-     * use no snapshot, is in {@link Runner#cost} instead.
-     */
+    /** The guest instructions of the prefixes and of the calls after them. */
     private long instructions;
 
     /** The prefix after which the snapshot was saved; its work is counted already. Null if there is no snapshot. */
@@ -76,7 +75,9 @@ public final class MeteredKernel {
 
     /** The work so far, in steps of the search budget. */
     long steps() {
-        return instructions / SearchBudget.STEP_INSTRUCTIONS + steps(runner.cost() - startCost);
+        long stepsWithSnapshots = instructions / SearchBudget.STEP_INSTRUCTIONS;
+        long stepsOfWholePrograms = steps(runner.cost() - startCost);
+        return stepsWithSnapshots + stepsOfWholePrograms;
     }
 
     /** Converts a {@link Runner#cost} to steps. */
@@ -134,25 +135,31 @@ public final class MeteredKernel {
      */
     public Observed observe(@Nullable Program earlier, Program prefix, Program whole) {
         int callNumber = prefix.calls().size() + 1;
-        Outcome outcome = earlier == null ? enter(prefix) : runner().pauseAfter(earlier, prefix);
+        Outcome afterPrefix = earlier == null ? enter(prefix) : runner().pauseAfter(earlier, prefix);
+        if (!afterPrefix.isPaused()) {
+            return observed(afterPrefix, whole, callNumber, /* countersBefore= */ Map.of());
+        }
+
+        // Read the system's counters as they are before the call.
         Map<String, Long> countersBefore = Map.of();
-        // First run: read the system's counters as they are before the call. This is a run of its own, so that reading
-        // them cannot affect the call.
-        if (outcome.isPaused()) {
-            Program withCounterReads = prefix.followedBy(counterReads(whole, callNumber));
-            boolean readsCounters = !withCounterReads.equals(prefix);
-            if (readsCounters) {
-                outcome = resume(prefix, withCounterReads);
-                Behaviour beforeCall =
-                        Behaviour.of(withCounterReads, outcome.trace(), callNumber, /* startCounters= */ Map.of());
-                countersBefore = beforeCall.counters();
+        Program withCounterReads = prefix.followedBy(counterReads(whole, callNumber));
+        boolean readsCounters = !withCounterReads.equals(prefix);
+        if (readsCounters) {
+            Outcome afterReads = resume(prefix, withCounterReads);
+            Behaviour beforeCall =
+                    Behaviour.of(withCounterReads, afterReads.trace(), callNumber, /* startCounters= */ Map.of());
+            countersBefore = beforeCall.counters();
+            if (!afterReads.isPaused()) {
+                return observed(afterReads, whole, callNumber, countersBefore);
             }
         }
-        // Second run: go back to the snapshot, and make the call and its observations.
-        if (outcome.isPaused()) {
-            runner.vm().restore();
-            outcome = resume(prefix, whole);
-        }
+
+        // Go back to the snapshot, so that reading the counters cannot affect the call.
+        runner.vm().restore();
+        return observed(resume(prefix, whole), whole, callNumber, countersBefore);
+    }
+
+    private static Observed observed(Outcome outcome, Program whole, int callNumber, Map<String, Long> countersBefore) {
         return new Observed(outcome, Behaviour.of(whole, outcome.trace(), callNumber, countersBefore));
     }
 
@@ -166,20 +173,25 @@ public final class MeteredKernel {
     private static List<Call> counterReads(Program program, int callNumber) {
         return program.calls().stream()
                 .skip(callNumber)
-                .filter(call -> call.is(Arg.VIEW, "system"))
+                .filter(MeteredKernel::readsSystemCounters)
                 .map(call ->
                         call.with(Arg.MM, program.calls().get(callNumber - 1).mm()))
                 .toList();
     }
 
+    private static boolean readsSystemCounters(Call call) {
+        return call.is(Arg.VIEW, "system");
+    }
+
     /**
      * Times a call after a prefix, to learn at which moments a racing call could interrupt it. The call runs alone.
      *
-     * @param judge gets the outcome of the run, so that it can report a failure such as a crash
+     * @param failureReporter gets the outcome of the timed run, which may have crashed the kernel
      * @return null if the prefix or the call does not run to its end
      */
-    public @Nullable Profile profile(Program prefix, Call call, Consumer<Outcome> judge) {
-        Program program = prefix.followedBy(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
+    public @Nullable Profile profile(Program prefix, Call call, Consumer<Outcome> failureReporter) {
+        Call withoutRacingCalls = call.with(Arg.RACE, 0).with(Arg.DELAY, 0);
+        Program program = prefix.followedBy(List.of(withoutRacingCalls));
         Profile cached = profiles.get(program);
         if (cached != null) {
             return cached;
@@ -189,7 +201,7 @@ public final class MeteredKernel {
         }
         Outcome outcome = runner.resumeUncheckedWithTiming(program);
         countAndReport(outcome);
-        judge.accept(outcome);
+        failureReporter.accept(outcome);
         Profile profile = profileOf(call, program.calls().size(), outcome.trace());
         if (profile != null) {
             profiles.put(program, profile);

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.run.ChangeResults;
+import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.linux.run.Guests;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.KernelSearch;
@@ -33,8 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param session the budget, settings and results of this round of testing
  * @param coverage maps the changed lines to instructions of the patched kernel
- * @param vm the guest of the patched kernel, which reports the changed code that it runs
- * @param patched runs programs in that guest
+ * @param vm the settings of the patched kernel's QEMU guest, which reports the changed code that it runs
+ * @param patched runs programs on the patched kernel, in a guest with those settings
  * @param base null if it does not build or boot
  */
 record KernelPair(
@@ -53,8 +54,8 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #boot}, but also boots spare guests in the background, for the first two threads of a search. Only
-     * one thread is busy until the search starts, so a second thread is free to do that.
+     * Like {@link #boot}, but also boots the guests for the first two threads of a search in the background. Until the
+     * search starts, the other threads are idle, so this takes no time from them.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         boolean searchesOnCluster = session.settings().cluster() != null;
@@ -63,13 +64,12 @@ record KernelPair(
         }
         VmConfig vm = patchedVm(session, coverage);
         Runner patched = guests.runner(vm);
-        // With --fail-fast, the search may end before its second thread starts. So boot only for the first thread.
-        boolean mayEndEarly = session.request().failFast();
-        int patchedGuests = mayEndEarly ? 1 : 2;
-        guests.bootAhead(patched, patchedGuests);
+        // With --fail-fast, the search may end before its second thread starts.
+        boolean bootsForSecondThread = !session.request().failFast();
+        guests.bootAhead(patched, /* count= */ bootsForSecondThread ? 2 : 1);
         BaseKernel base = BaseKernel.boot(session, coverage, guests);
-        if (base != null && !mayEndEarly) {
-            // The first thread uses the base's guest that has just booted. This guest is for the second thread.
+        if (base != null && bootsForSecondThread) {
+            // The first thread uses the base's guest that has just booted, so only one more is needed.
             guests.bootAhead(base.runner(), /* count= */ 1);
         }
         return new KernelPair(session, coverage, vm, patched, base);
@@ -91,9 +91,9 @@ record KernelPair(
      * new failure the changed code that probably causes it.
      */
     SeriesResults runAndExplainFailures(Consumer<KernelRun> command) {
+        // The run is null if the kernel fails at boot, or while its features are detected. Blame explains that too.
         KernelRun run = session.run(vm, patched, base, command);
         if (run == null) {
-            // The kernel has failed at boot, or while its features were detected.
             session.summary().markEndedAtBoot();
         }
         OverallProgress.beginStage(session.context(), BLAME_PROGRESS);
@@ -118,23 +118,33 @@ record KernelPair(
     /**
      * Searches for failures in the changed code, and records in {@code run} the calls that reached it.
      *
-     * @param index how to get the index, a record of which calls reach each function of the base; null to do without it
+     * @param indexing the budgets for the index, a record of which calls reach each function of the base; null to
+     *     search without an index
      * @param earlier the results of earlier searches. The lines that they have covered count when this search decides
      *     whether to go on beyond its budget
-     * @param firstCalls calls that are known to reach the changed code, which the search makes first. Each is given as
-     *     the state of memory after the call
+     * @param firstCalls calls that are known to reach the changed code, which the search makes first. A {@link State}
+     *     is a list of calls, such as "swapped out; fork", and its last call is the one meant
      */
-    void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> firstCalls) {
+    void search(
+            KernelRun run, KernelSearch.@Nullable Indexing indexing, SeriesResults earlier, List<State> firstCalls) {
+        reportIfRequiredBaseIsMissing();
         Predicate<BitSet> needsMoreCoverage = executed -> needsMoreCoverage(earlier.plusRanOnPatched(executed));
         KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 session.kernels(),
-                index,
+                indexing,
                 this::baseFeatures,
                 changePolicy(),
                 needsMoreCoverage,
                 firstCalls,
                 coverage.changedFunctions());
         run.callsReachingPatch().addAll(new KernelSearch(run).check(tree));
+    }
+
+    /** Runs the search of the command {@code explore}. */
+    void explore(KernelRun run, ExploreRequest request) {
+        KernelSearch search = new KernelSearch(run);
+        reportIfRequiredBaseIsMissing();
+        search.explore(request, changePolicy());
     }
 
     /** Whether so few changed lines have run that a search should go on beyond its budget. */
@@ -144,16 +154,17 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #runAndExplainFailures}, but in a further session, for which the patched kernel boots again. The base
-     * stays.
+     * Like {@link #runAndExplainFailures}, but with the budget and the summary of another session. The patched kernel
+     * gets a fresh guest, while the base keeps the guest that it has.
      *
      * @param earlier the results of the earlier sessions
      * @param command receives the new pair, and the run on it
      */
-    SeriesResults rebootAndRun(Session further, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
+    SeriesResults rebootAndRun(
+            Session newSession, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
-            VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
-            KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
+            VmConfig newVm = newSession.vm(newSession.kernels().patched()).withChangedCode(vm.changedCode());
+            KernelPair pair = new KernelPair(newSession, coverage, newVm, guests.runner(newVm), base);
             return pair.runAndExplainFailures(run -> {
                 // Pass on the failures of the base that the earlier sessions have found.
                 run.judge().learnFromEarlierSearches(earlier.baseFailures());
@@ -163,16 +174,18 @@ record KernelPair(
     }
 
     /**
-     * Returns how a search reports differences in behaviour between the two kernels. With
-     * {@code --no-functional-change}, any difference is a failure. That option needs a base, so this method also tells
-     * the summary if the base is missing.
+     * Tells the summary if {@code --no-functional-change} cannot be checked, since there is no base to compare with.
      */
-    ChangeResults.Policy changePolicy() {
-        boolean strict = session.request().noFunctionalChange();
-        if (strict && base == null) {
+    private void reportIfRequiredBaseIsMissing() {
+        if (session.request().noFunctionalChange() && base == null) {
             session.summary().add(new IncompleteComparison(/* hasBase= */ false, /* comparedTransitions= */ 0));
         }
-        return new ChangeResults.Policy(strict, new ChangeBlame(this)::registerForBisection);
+    }
+
+    /** How a search reports differences in behaviour between the two kernels. */
+    private ChangeResults.Policy changePolicy() {
+        boolean failsOnAnyDifference = session.request().noFunctionalChange();
+        return new ChangeResults.Policy(failsOnAnyDifference, new ChangeBlame(this)::registerForBisection);
     }
 
     /** The features of the base. Without a base, returns {@code patchedFeatures}. */

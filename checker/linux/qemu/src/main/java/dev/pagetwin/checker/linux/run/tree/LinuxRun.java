@@ -37,8 +37,8 @@ import java.util.function.UnaryOperator;
  */
 final class LinuxRun {
 
-    /** An empty message for a PASS verdict. The report then says how much was tested. */
-    private static final String DEFAULT_PASS_MESSAGE = "";
+    /** With no message of its own, a PASS says how much was tested. */
+    private static final String NO_PASS_MESSAGE = "";
 
     private final Session session;
     private final BuiltSeries kernels;
@@ -63,7 +63,7 @@ final class LinuxRun {
         if (!hasSeries()) {
             return runWithoutSeries(
                     run -> tests.runThenSearch(run, treeContextWithoutSeries(run), () -> searchWithoutSeries(run)),
-                    DEFAULT_PASS_MESSAGE);
+                    NO_PASS_MESSAGE);
         }
         PatchCoverage coverage = readCoverage();
         SeriesCheck check = new SeriesCheck(session, coverage, modelFailures);
@@ -80,25 +80,29 @@ final class LinuxRun {
             return runWithoutSeries(run -> tests.run(run, treeContextWithoutSeries(run), /* progressShare= */ 1), UserTests.PASSED);
         }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
-        return testOnce(pair, run -> {
-            // After the boot, pagetwin has run small programs to detect the kernel's features. Only the boot and the
-            // user's tests should count as coverage, so reset the coverage to that of the boot.
-            BitSet coverageOfBoot = run.runner().vm().bootTrace().coverage();
-            run.runner().coverage().and(coverageOfBoot);
+        return runWithSeries(pair, run -> {
+            forgetCoverageSinceBoot(run);
             tests.run(run, pair.treeContext(run), /* progressShare= */ 1);
             // What the tests ran on the base counts towards the coverage of the deleted lines.
             run.countBaseCoverage();
         });
     }
 
+    /** Drops the coverage of the small programs that detected the kernel's features. They are not the user's tests. */
+    private static void forgetCoverageSinceBoot(KernelRun run) {
+        BitSet ranInBoot = run.runner().vm().bootTrace().coverage();
+        BitSet ranSoFar = run.runner().coverage();
+        ranSoFar.and(ranInBoot);
+    }
+
     /** Runs the command {@code explore}: a single search for failures, with the options in {@code request}. */
     KernelReport explore(ExploreRequest request) {
         if (!hasSeries()) {
             return runWithoutSeries(
-                    run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), DEFAULT_PASS_MESSAGE);
+                    run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), NO_PASS_MESSAGE);
         }
         KernelPair pair = KernelPair.bootForSearch(session, readCoverage(), guests);
-        return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.changePolicy()));
+        return runWithSeries(pair, run -> pair.explore(run, request));
     }
 
     /** Runs saved counterexamples or programs again. */
@@ -109,8 +113,8 @@ final class LinuxRun {
             run.countBaseCoverage();
         };
         return hasSeries()
-                ? testOnce(KernelPair.boot(session, readCoverage(), guests), command)
-                : runWithoutSeries(command, DEFAULT_PASS_MESSAGE);
+                ? runWithSeries(KernelPair.boot(session, readCoverage(), guests), command)
+                : runWithoutSeries(command, NO_PASS_MESSAGE);
     }
 
     /** Reduces a failing program to fewer calls. */
@@ -135,7 +139,7 @@ final class LinuxRun {
      * Runs a command on the patched kernel of a series, and makes the report. Unlike {@link #check}, this starts no
      * further searches, for deleted lines or with lockdep.
      */
-    private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
+    private KernelReport runWithSeries(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
         SeriesResults results = pair.runAndExplainFailures(command);

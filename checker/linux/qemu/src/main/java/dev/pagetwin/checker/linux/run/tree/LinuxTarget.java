@@ -39,7 +39,9 @@ public record LinuxTarget(
      *
      * @param patch the argument of {@code --patch}, or null to test the tree's uncommitted changes
      * @param config the file of {@code --config}, or null for the default config
-     * @param addLockdep whether a series that changes locking is also checked on kernels with lockdep
+     * @param debug the kernel's debug options, such as lockdep, for all builds
+     * @param addLockdep whether a series that changes locking gets a second check with lockdep, if the builds lack
+     *     it
      * @param append further parameters for the kernel's command line
      * @param settings the sysfs and sysctl files to write, from {@code --set}
      * @param replayOptions the options that select this kernel, for the replay command that a report prints
@@ -123,29 +125,29 @@ public record LinuxTarget(
     }
 
     @Override
-    public RunResult explore(ExploreRequest search, RunContext context) {
-        return run(context, run -> run.explore(search).writeFileAndSummarise(context, request.verbose()));
+    public RunResult explore(ExploreRequest options, RunContext context) {
+        return buildAndRun(context, run -> run.explore(options).writeFileAndSummarise(context, request.verbose()));
     }
 
     @Override
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs = files.stream()
-                .map(this::requireSeparateInput)
+                .map(this::requireNotBothFromStdin)
                 .map(KernelInputs::read)
                 .toList();
         debug.check(inputs);
-        return run(context, run -> run.replay(inputs, debug).resultWithCompleteNotes());
+        return buildAndRun(context, run -> run.replay(inputs, debug).resultWithCompleteNotes());
     }
 
     /** @throws BadInput if the file is not a kernel counterexample, or both it and the patch are standard input */
     @Override
     public RunResult shrink(Path file, RunContext context) {
-        KernelInput.Calls calls = KernelInputs.readCalls(requireSeparateInput(file));
-        return run(context, run -> run.shrink(calls, file).resultWithCompleteNotes());
+        KernelInput.Calls calls = KernelInputs.readCalls(requireNotBothFromStdin(file));
+        return buildAndRun(context, run -> run.shrink(calls, file).resultWithCompleteNotes());
     }
 
     /** Returns the path of a counterexample, after checking that it and the patch are not both standard input. */
-    private Path requireSeparateInput(Path file) {
+    private Path requireNotBothFromStdin(Path file) {
         if (file.toString().equals("-") && "-".equals(request.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the counterexample");
         }
@@ -153,9 +155,9 @@ public record LinuxTarget(
     }
 
     /** Builds the kernels, runs a command that needs none of the user's own tests, and shuts the VMs down. */
-    private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
+    private RunResult buildAndRun(RunContext context, Function<LinuxRun, RunResult> command) {
         try (OpenSeries series = new OpenSeries(this)) {
-            return series.run(UserTests.NONE, context, (run, noTests) -> command.apply(run));
+            return series.run(UserTests.NONE, context, (linuxRun, unusedTests) -> command.apply(linuxRun));
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.run.tree;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
@@ -72,34 +72,18 @@ final class LockdepStage {
      * @param coverageWithoutLockdep the changed lines that have run without lockdep
      */
     SeriesResults run(SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
-        if (!isPlanned()) {
+        if (lockChange == null) {
+            return earlier;
+        }
+        if (!session.request().addLockdep()) {
             reportSkipped(earlier, "--no-lockdep was given");
             return earlier;
         }
         if (!session.canStillPass(earlier)) {
             return earlier;
         }
-        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
-        Session buildSession = session.forFurtherSearch(STAGE_LABEL, budget);
-        LinuxTarget target = session.kernels().target().withLockdep();
-        try (KernelBuilder builder = target.builder(buildSession.context());
-                Guests guests = new Guests()) {
-            BuiltSeries kernels = build(target, builder, buildSession.context(), earlier);
-            if (kernels == null) {
-                return earlier;
-            }
-            KernelPair pair = KernelPair.boot(buildSession.withKernels(kernels), kernels.coverage(), guests);
-            if (pair.base() == null) {
-                reportSkipped(earlier, "the base does not boot with it");
-                return earlier;
-            }
-            SeriesResults lockdepResults = test(pair, tests, earlier, budget);
-            if (session.canStillPass(lockdepResults)) {
-                reportCoverage(pair.coverage().measure(lockdepResults.ranOnPatched()), coverageWithoutLockdep);
-            } else {
-                session.summary().note(Topic.LOCKDEP, "ran because of " + lockChange);
-            }
-            return earlier.plusTests(lockdepResults.tests());
+        try {
+            return earlier.plusTests(buildAndTest(earlier, coverageWithoutLockdep, tests, budgets));
         } catch (CompileError e) {
             return earlier.plusTests(List.of(VerdictTable.judge(new LockdepCompileError(e.lines()))));
         } catch (Unsupported e) {
@@ -107,20 +91,42 @@ final class LockdepStage {
         }
     }
 
-    /** Builds both kernels with lockdep. Returns null if the base does not build, which is not the series' fault. */
-    private @Nullable BuiltSeries build(
-            LinuxTarget target, KernelBuilder builder, RunContext context, SeriesResults earlier) {
+    /** Returns the failed and inconclusive results. A broken base gives none, since that is not the series' fault. */
+    private List<TestResult> buildAndTest(
+            SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
+        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
+        Session buildSession = session.forFurtherSearch(STAGE_LABEL, budget);
+        LinuxTarget target = session.kernels().target().withLockdep();
         Series series = session.series();
-        OverallProgress.beginStage(context, BUILD_PROGRESS);
-        Build base;
-        try {
-            base = builder.build(series, series.base());
-        } catch (BadInput e) {
-            reportSkipped(
-                    earlier, "the base does not build with it, " + e.lines().get(0));
-            return null;
+        try (KernelBuilder builder = target.builder(buildSession.context());
+                Guests guests = new Guests()) {
+            OverallProgress.beginStage(buildSession.context(), BUILD_PROGRESS);
+            Build base;
+            try {
+                base = builder.build(series, series.base());
+            } catch (BadInput e) {
+                reportSkipped(earlier, "the base does not build with it, " + e.lines().get(0));
+                return List.of();
+            }
+            Build patched = builder.build(series, series.patched());
+            BuiltSeries kernels = new BuiltSeries(target, series, builder, base, patched);
+
+            // This boots only the base. The patched kernel boots for the tests.
+            KernelPair pair = KernelPair.boot(buildSession.withKernels(kernels), kernels.coverage(), guests);
+            if (pair.base() == null) {
+                reportSkipped(earlier, "the base does not boot with it");
+                return List.of();
+            }
+
+            SeriesResults results = test(pair, tests, earlier, budget);
+            boolean hasFailedOrStopped = !session.canStillPass(results);
+            if (hasFailedOrStopped) {
+                session.summary().note(Topic.LOCKDEP, "ran because of " + lockChange);
+            } else {
+                reportCoverage(pair.coverage().measure(results.ranOnPatched()), coverageWithoutLockdep);
+            }
+            return results.tests();
         }
-        return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
     }
 
     /** Runs the {@link LockdepTests}. Returns only the failed and inconclusive results. */
@@ -128,7 +134,7 @@ final class LockdepStage {
         if (session.context().stop().shouldStop()) {
             return SeriesResults.NONE;
         }
-        // The tests get a session of their own, and with it a fresh progress bar and summary.
+        // The tests do not share the session of the builds, so that they get a fresh progress bar and summary.
         Session testSession = session.forFurtherSearch(STAGE_LABEL, budget)
                 .withKernels(pair.session().kernels());
         LockdepTests lockdepTests = new LockdepTests(tests, earlier, session.summary());

@@ -34,8 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * quickly. Once the series has been built, later changes of the tree are ignored.
  */
 final class OpenSeries implements OpenKernel {
-    /** The text to print on a PASS, for reports that already have failures and so never print it. */
-    private static final String NO_PASS_MESSAGE = "";
+    /** A report that has a failure never prints its message for a PASS. */
+    private static final String UNUSED_PASS_MESSAGE = "";
 
     private final LinuxTarget target;
     private final Guests guests = new Guests();
@@ -68,13 +68,13 @@ final class OpenSeries implements OpenKernel {
 
     /**
      * Prepares the kernels and the tests, and passes them to a command. Bad input is reported before anything boots.
+     * This serves every command but {@link #check}, which has more to do before the build.
      */
-    RunResult run(UserTests userTests, RunContext givenContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
-        RunContext context = OverallProgress.addedTo(givenContext);
+    RunResult run(UserTests userTests, RunContext plainContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
+        RunContext context = OverallProgress.addedTo(plainContext);
         KernelSummary summary = new KernelSummary();
         try {
-            BuiltSeries built = kernels;
-            Series series = built == null ? readSeries() : built.series();
+            Series series = kernels == null ? readSeries() : kernels.series();
             describeSeries(series, summary);
             UserTests tests = userTests.compile(
                     programBuilder(series.patched(), context), series.changes(), /* selftests= */ List.of());
@@ -91,8 +91,8 @@ final class OpenSeries implements OpenKernel {
      * are tested first, before anything is fetched or built. The kernel selftests that the series changes are added to
      * the user's tests.
      */
-    RunResult check(UserTests userTests, RunContext givenContext) {
-        RunContext context = OverallProgress.addedTo(givenContext);
+    RunResult check(UserTests userTests, RunContext plainContext) {
+        RunContext context = OverallProgress.addedTo(plainContext);
         LinuxTarget.Request request = target.request();
         KernelSummary summary = new KernelSummary();
         try {
@@ -101,7 +101,7 @@ final class OpenSeries implements OpenKernel {
             List<TestResult> modelFailures =
                     new ModelStage(target.model(), summary).run(request.tree(), series, context);
             return checkKernels(series, userTests, modelFailures, context, summary)
-                    .writeFileAndSummarise(givenContext, request.verbose());
+                    .writeFileAndSummarise(plainContext, request.verbose());
         } catch (SetupException e) {
             throw asCommandError(e, context);
         } finally {
@@ -121,18 +121,13 @@ final class OpenSeries implements OpenKernel {
                 modelFailures.stream().filter(context::failsRun).toList();
         if (!fatalModelFailures.isEmpty() && target.request().failFast()) {
             summary.note(Topic.KERNEL, "not built, because of --fail-fast");
-            return summary.report(modelFailures, context, NO_PASS_MESSAGE);
+            return summary.report(modelFailures, context, UNUSED_PASS_MESSAGE);
         }
-        // Tell the user about these failures now, since the build takes long.
-        fatalModelFailures.forEach(failure -> context.progress().decided(earlyVerdict(failure)));
+        fatalModelFailures.forEach(failure -> announceBeforeBuild(failure, context));
         UserTests tests;
         LinuxRun run;
         try {
-            BiFunction<Overlay, UserProgram, byte[]> compileForVersion =
-                    (version, program) -> programBuilder(version, context).build(program);
-            List<CompiledProgram> selftests =
-                    Selftests.of(target.request().tree(), series, userTests.programs(), compileForVersion, summary);
-            tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), selftests);
+            tests = compileWithSelftests(userTests, series, context, summary);
             run = prepareRun(series, modelFailures, context, summary);
         } catch (SetupException | Unsupported e) {
             if (fatalModelFailures.isEmpty()) {
@@ -140,16 +135,27 @@ final class OpenSeries implements OpenKernel {
             }
             // The build was interrupted, or this host cannot do it. The failures on the model are reported anyway.
             String.valueOf(e.getMessage()).lines().forEach(line -> summary.note(Topic.KERNEL, "not built: " + line));
-            return summary.report(modelFailures, context, NO_PASS_MESSAGE);
+            return summary.report(modelFailures, context, UNUSED_PASS_MESSAGE);
         }
         return run.check(tests);
     }
 
-    /** The line that announces a failure on the model while the kernels are still to be built. */
-    private static String earlyVerdict(TestResult failure) {
+    /** Tells the user at once about a failure on the model, since the build takes long. */
+    private static void announceBeforeBuild(TestResult failure, RunContext context) {
         Path file = failure.counterexample();
-        return "FAIL: " + failure.name() + ": " + failure.message() + (file == null ? "" : "; see " + file)
+        String verdict = "FAIL: " + failure.name() + ": " + failure.message() + (file == null ? "" : "; see " + file)
                 + "; the kernel check goes on";
+        context.progress().decided(verdict);
+    }
+
+    /** Compiles the user's tests, and adds the kernel selftests that the series changes. */
+    private UserTests compileWithSelftests(
+            UserTests userTests, Series series, RunContext context, KernelSummary summary) {
+        BiFunction<Overlay, UserProgram, byte[]> compiler =
+                (sources, program) -> programBuilder(sources, context).build(program);
+        List<CompiledProgram> selftests =
+                Selftests.of(target.request().tree(), series, userTests.programs(), compiler, summary);
+        return userTests.compile(programBuilder(series.patched(), context), series.changes(), selftests);
     }
 
     /** Checks that the host is suitable, and reads the patches. They may come from standard input. */
@@ -171,31 +177,34 @@ final class OpenSeries implements OpenKernel {
         series.notes().forEach(note -> summary.note(Topic.SERIES, note));
     }
 
-    /** The compiler of user programs and selftests, for the tree either with or without the series. */
-    private ProgramBuilder programBuilder(Overlay version, RunContext context) {
-        return new ProgramBuilder(target.setup(), target.request().tree(), version, context.progress());
+    /**
+     * The compiler of user programs and selftests.
+     *
+     * @param sources {@link Series#base} or {@link Series#patched}
+     */
+    private ProgramBuilder programBuilder(Overlay sources, RunContext context) {
+        return new ProgramBuilder(target.setup(), target.request().tree(), sources, context.progress());
     }
 
-    /** Returns a {@link LinuxRun} on the kernels. They are built first, unless an earlier command has built them. */
     private LinuxRun prepareRun(
             Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
-        BuiltSeries built = kernels;
-        if (built == null) {
-            built = build(series, context);
-        }
+        BuiltSeries built = buildUnlessBuilt(series, context);
         summary.addNotesAndCaveats(buildNotes);
         return new LinuxRun(Session.first(built, context, summary), guests, modelFailures);
     }
 
-    /** Builds the kernels, and stores them in {@link #kernels}. The builder is closed only if the build fails. */
-    private BuiltSeries build(Series series, RunContext context) {
+    /** Returns the {@link #kernels}. They are built first, unless an earlier command has built them. */
+    private BuiltSeries buildUnlessBuilt(Series series, RunContext context) {
+        if (kernels != null) {
+            return kernels;
+        }
         KernelBuilder builder = target.builder(context);
         buildNotes = new KernelSummary();
         try {
-            BuiltSeries built = new SeriesBuild(target, series, builder, buildNotes).build(context);
-            kernels = built;
-            return built;
+            kernels = new SeriesBuild(target, series, builder, buildNotes).build(context);
+            return kernels;
         } catch (RuntimeException e) {
+            // After a successful build, the builder stays open until close().
             builder.close();
             throw e;
         }

@@ -39,19 +39,20 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
      */
     BuiltSeries build(RunContext context) {
         OverallProgress.beginStage(context, FIRST_BUILD_PROGRESS);
-        Build base = null;
-        if (!series.patches().isEmpty()) {
-            // Compile the changed files first, so that an error in them shows before the long build of the base.
-            builder.compileChanged(series);
-            try {
-                base = builder.build(series, series.base());
-                OverallProgress.beginStage(context, SECOND_BUILD_PROGRESS);
-            } catch (BadInput baseError) {
-                reportBrokenBase(baseError);
-                return reportBuilds(/* base= */ null, buildDespiteBrokenBase(baseError));
-            }
+        if (series.patches().isEmpty()) {
+            return finish(/* base= */ null, builder.build(series, series.patched()));
         }
-        return reportBuilds(base, builder.build(series, series.patched()));
+        // Compile the changed files first, so that an error in them shows before the long build of the base.
+        builder.compileChanged(series);
+        Build base;
+        try {
+            base = builder.build(series, series.base());
+            OverallProgress.beginStage(context, SECOND_BUILD_PROGRESS);
+        } catch (BadInput baseError) {
+            reportBrokenBase(baseError);
+            return finish(/* base= */ null, buildDespiteBrokenBase(baseError));
+        }
+        return finish(base, builder.build(series, series.patched()));
     }
 
     private void reportBrokenBase(BadInput baseError) {
@@ -81,7 +82,7 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
     }
 
     /** Adds the notes on the finished builds to the summary, and returns the kernels. */
-    private BuiltSeries reportBuilds(@Nullable Build base, Build patched) {
+    private BuiltSeries finish(@Nullable Build base, Build patched) {
         if (base != null) {
             builder.middlePatches(series, base, patched).forEach(this::reportMiddlePatch);
             List<Warning> warnings = builder.newWarnings(series, base, patched);
@@ -104,26 +105,30 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
         String number = "patch " + patch.number() + "/" + series.patches().size();
         String name = number + " " + series.patches().get(patch.number() - 1).subject();
         if (patch.status() == MiddlePatch.Status.COMPILES) {
+            // Only the files that this patch may have broken are compiled, and there may be none.
             String tested = patch.files() == 0
                     ? "no file needed a test of its own"
                     : "no error in " + Phrases.count(patch.files(), "file") + " with -fsyntax-only";
             summary.detailNote(Topic.BUILD, name + ": " + tested + "; not linked");
-            return;
-        }
-        boolean isBroken = patch.status() == MiddlePatch.Status.BROKEN;
-        Topic topic = isBroken ? Topic.BROKEN : Topic.SKIPPED;
-        if (isBroken) {
+        } else if (patch.status() == MiddlePatch.Status.BROKEN) {
             summary.addCaveat(number + " does not compile");
+            summary.note(Topic.BROKEN, name + ": does not compile");
+            reportCompilerOutput(Topic.BROKEN, patch.output());
+        } else {
+            summary.note(Topic.SKIPPED, name + ": not compiled");
+            reportCompilerOutput(Topic.SKIPPED, patch.output());
         }
-        summary.note(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
-        // The terminal gets only the compiler's first error, or all output if no line has an error. The other lines
-        // become detail notes, which only the complete report shows.
-        List<String> firstError = patch.output().stream()
-                .filter(line -> line.contains("error: "))
-                .limit(1)
-                .toList();
-        for (String line : patch.output()) {
-            if (firstError.isEmpty() || firstError.contains(line)) {
+    }
+
+    /**
+     * The terminal gets only the first error, or all output if no line has an error. The other lines become detail
+     * notes, which only the complete report shows.
+     */
+    private void reportCompilerOutput(Topic topic, List<String> output) {
+        String firstError =
+                output.stream().filter(line -> line.contains("error: ")).findFirst().orElse(null);
+        for (String line : output) {
+            if (firstError == null || line.equals(firstError)) {
                 summary.note(topic, line);
             } else {
                 summary.detailNote(topic, line);
