@@ -21,7 +21,7 @@ final class TransitionLeakChecks implements Source {
     private final TransitionPlanner planner;
     private final boolean isLimited;
     private final CorpusQueue queue;
-    /** The work of this source's finished jobs, in the same unit as {@code planner.spent()}. */
+    /** The work of this source's finished jobs, in the same unit as {@code planner.spentSteps()}. */
     private long spent;
 
     private TransitionLeakChecks(TransitionPlanner planner, boolean isLimited) {

@@ -22,9 +22,9 @@ import java.util.function.Predicate;
  * Chooses which calls to test in a given state of memory. The aim is to try each call in many kinds of state, while the
  * call still runs the code that the patch changes.
  *
- * <p>A {@link Move} is a call whose pages are given relative to the folio under test. A {@link Transition} is a move
- * that was tested in one state. A {@link TransitionPlan} lists the moves to test in one state, and the checks to make
- * after each.
+ * <p>For example, the state may be a swapped-out shared folio, and the call "mprotect the whole folio". Such a call,
+ * whose pages are relative to the folio under test, is a {@link Move}. Once it has been tested in a state, it is
+ * recorded as a {@link Transition}.
  *
  * <p>All {@link TransitionSource}s share one planner, so that they do not repeat each other.
  */
@@ -45,8 +45,8 @@ final class TransitionPlanner {
 
     /** A hash of each state that was passed to {@link #markPlanned}. */
     private final Set<Integer> plannedStateHashes = new HashSet<>();
-    /** See {@link #spent()}. */
-    private long spent;
+
+    private long spentSteps;
 
     TransitionPlanner(Corpus corpus, Dice dice) {
         this.corpus = corpus;
@@ -72,12 +72,12 @@ final class TransitionPlanner {
     }
 
     void addSpent(long steps) {
-        spent += steps;
+        spentSteps += steps;
     }
 
     /** Returns the work of all finished jobs of the sources, in steps. A step is the cost of an average call. */
     long spent() {
-        return spent;
+        return spentSteps;
     }
 
     /** Returns a plan to test these moves in a state. Moves that were already tested in that state are left out. */
@@ -89,23 +89,38 @@ final class TransitionPlanner {
         return new TransitionPlan(state, newMoves, adjustChecks(wanted));
     }
 
-    /**
-     * Returns the checks to use in place of the wanted ones. A search that only builds an index (of which calls reach
-     * which functions) needs just the cheapest checks. Without a patch, the pages are swapped out and read back after
-     * each call.
-     */
+    /** Returns the checks to make after each call. These are the wanted ones, except in three cases. */
     private TransitionChecks adjustChecks(TransitionChecks wanted) {
         if (corpus.buildsIndex()) {
+            // The search only records which calls reach which functions, so the cheapest checks will do.
             return TransitionChecks.READ_BACK_IF_PATCH_RAN;
         }
         if (!corpus.kernels().hasChangedCode()) {
+            // There is no changed code to single out some calls, so check the pages after every call.
             return TransitionChecks.READ_BACK;
         }
-        // If no call runs the changed code, the patch may still have changed data that all calls work on. So in that
-        // case, one plan in four reads the pages back after every call.
+        if (isPatchUnreached() && dice.oneIn(4)) {
+            // The patch may still have changed data that all calls work on. So sometimes check after every call.
+            return TransitionChecks.READ_BACK;
+        }
+        return wanted;
+    }
+
+    /** Whether the search has yet to enter some changed function, and no ordinary call has run changed code. */
+    private boolean isPatchUnreached() {
+        // Calls that run ELSEWHERE than in the patch count as useful until each changed function has been entered.
         boolean someChangedFunctionHasNotRun = corpus.maxUsefulDistance() == Distance.ELSEWHERE;
-        boolean patchIsUnreached = someChangedFunctionHasNotRun && !corpus.hasRunPatchWithoutInjection();
-        return patchIsUnreached && dice.oneIn(4) ? TransitionChecks.READ_BACK : wanted;
+        return someChangedFunctionHasNotRun && !hasOrdinaryCallRunPatch();
+    }
+
+    /** Whether a call has run changed code by itself, and not because a failure was injected into it. */
+    private boolean hasOrdinaryCallRunPatch() {
+        return corpus.hasRunPatchWithoutInjection();
+    }
+
+    private boolean hasAllChangedCodeRun() {
+        // Only then are calls that run no changed code of no further use.
+        return corpus.maxUsefulDistance() == Distance.AT_PATCH;
     }
 
     /**
@@ -128,18 +143,16 @@ final class TransitionPlanner {
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
-        Distance limit = drawMaxDistanceFromPatch();
-        return leastTriedMoves(state, move -> corpus.nearestDistanceOf(move).isWithin(limit), count);
+        Distance maxDistance = acceptsNearMisses() ? Distance.IN_CHANGED_FUNCTION : Distance.AT_PATCH;
+        return leastTriedMoves(state, move -> corpus.nearestDistanceOf(move).isWithin(maxDistance), count);
     }
 
-    /**
-     * Draws how close to the patch a move must have come. At first, it is enough to have entered a changed function.
-     * Once some changed code has run, that is enough only one time in four. Once all of it has run, it never is.
-     */
-    private Distance drawMaxDistanceFromPatch() {
-        boolean allChangedCodeRan = corpus.maxUsefulDistance() == Distance.AT_PATCH;
-        boolean mustRunPatch = allChangedCodeRan || (corpus.hasRunPatchWithoutInjection() && !dice.oneIn(4));
-        return mustRunPatch ? Distance.AT_PATCH : Distance.IN_CHANGED_FUNCTION;
+    /** Draws whether to accept moves that have entered a changed function, but have never run its changed code. */
+    private boolean acceptsNearMisses() {
+        if (hasAllChangedCodeRun()) {
+            return false;
+        }
+        return !hasOrdinaryCallRunPatch() || dice.oneIn(4);
     }
 
     /**

@@ -31,8 +31,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Each {@link #test} restores the snapshot, and makes one call on the kernel under test.
  *   <li>The {@link TransitionJudge} then checks the effect of the call, and adds the transition to the job's result.
  * </ol>
+ *
+ * <p>To test the state itself, pass {@link Move#NO_CALL}. That test only swaps the state's pages out and reads them
+ * back.
  */
 public final class TransitionTester {
+    /** The result of a transition until the judge replaces it. */
+    private static final Result NOT_YET_JUDGED = Result.MISSED_PATCH;
+
     private final Worker worker;
     private final State state;
 
@@ -88,38 +94,54 @@ public final class TransitionTester {
     /**
      * Makes a call, checks it, and adds its transition to the job's result.
      *
-     * @return the outcome on the kernel under test. Null if the call is impossible in this state, or if this tester has
-     *     made the same call before. Also null if the call's n-th allocation was to fail, but it made fewer than n.
+     * @return the outcome on the kernel under test, or null if there was nothing to test. That is so if the call is
+     *     impossible in this state, if this tester has made it before, or if a failure that was to be injected into it
+     *     did not happen.
      */
     public @Nullable Outcome test(Move move, TransitionChecks checks) {
         MadeCall call = runCall(move);
-        if (call == null) {
-            return null;
-        }
+        return call == null ? null : check(call, checks);
+    }
+
+    /** Chooses which of the judge's checks suits the wanted ones and this call, and makes it. */
+    private Outcome check(MadeCall call, TransitionChecks wanted) {
         Transition transition = call.transition();
         boolean callMissedPatch = transition.hasCall() && !transition.ranPatch();
-        if (callMissedPatch && checks.appliesOnlyIfPatchRan()) {
+        if (callMissedPatch && wanted.appliesOnlyIfPatchRan()) {
             return judge.judgeOutcomeOnly(call);
         }
 
-        // The base is the kernel without the patch. Injected failures and certain calls rule out a comparison with it.
-        boolean kernelsAreComparable =
-                Transition.canCompareKernelsAfter(state.moves()) && transition.hasNoInjectedFailure();
-        MeteredKernel base = kernelsAreComparable ? worker.base() : null;
-        if (base != null && checks.comparesKernels() && call.outcome().failure() == null) {
+        // A comparison of the kernels always records a digest of the new state. So must a check that replaces it.
+        boolean needsDigest = wanted.comparesKernels();
+        MeteredKernel base = comparableBase(transition);
+        if (base == null) {
+            return judge.readBack(call, needsDigest);
+        }
+        if (wanted.comparesKernels() && call.outcome().failure() == null) {
             return judge.compareKernels(call, base);
         }
-
-        // If the patch deletes or replaces code, two calls may run the same new code but different old code. So the
-        // base runs the call too, to tell such calls apart.
-        boolean patchRemovesCode = !worker.kernels().patch().old().isEmpty();
-        boolean needsPathOnBase = patchRemovesCode && transition.hasCall() && transition.ranPatch();
-        boolean runsOnBase = needsPathOnBase || checks == TransitionChecks.READ_BACK_AND_COMPARE_PAGES;
-        boolean needsDigest = checks.comparesKernels();
-        if (base != null && runsOnBase) {
+        if (needsPathOnBase(transition) || wanted == TransitionChecks.READ_BACK_AND_COMPARE_PAGES) {
             return judge.readBackAndComparePages(call, base, needsDigest);
         }
         return judge.readBack(call, needsDigest);
+    }
+
+    /**
+     * Returns the base, which is the kernel without the patch. Returns null if there is none, or if an injected failure
+     * or one of the state's calls rules out a comparison with it.
+     */
+    private @Nullable MeteredKernel comparableBase(Transition transition) {
+        boolean isComparable = Transition.canCompareKernelsAfter(state.moves()) && transition.hasNoInjectedFailure();
+        return isComparable ? worker.base() : null;
+    }
+
+    /**
+     * Whether the search needs to know which old code a call runs on the base. Suppose that the patch deletes an {@code
+     * if}. Then two calls run the same new code, and only the base shows that they are different cases.
+     */
+    private boolean needsPathOnBase(Transition transition) {
+        boolean patchRemovesCode = !worker.kernels().patch().old().isEmpty();
+        return patchRemovesCode && transition.hasCall() && transition.ranPatch();
     }
 
     /** Makes a call on the kernel under test. Returns null in the cases that {@link #test} lists. */
@@ -134,15 +156,16 @@ public final class TransitionTester {
             return null;
         }
 
-        // Without a call, the test only builds the state, reports its pages, and swaps them out and in again.
+        // A test of the state itself reports the pages and reads them back at once, in place of a call.
         boolean hasNoCall = move.equals(Move.NO_CALL);
         Program program = hasNoCall ? after.programWithPageReport().followedBy(after.readBackCalls()) : after.program();
         Outcome outcome = worker.tested().run(stateProgram, program);
-        if (hasMissedInjectedFailure(call, outcome)) {
+        if (endedBeforeInjectedFailure(call, outcome)) {
             return null;
         }
 
         Trace trace = outcome.trace();
+        // A test of the state itself is credited with the code of the whole program.
         Code code = hasNoCall ? trace.immutableCoverage() : trace.coverageOfCalls(callNumber, callNumber);
         Reach patchPartsRun = Reach.of(worker.kernels().patch(), code, trace.branchesSincePause());
         int costInSteps = (int) (trace.instructionCount() / SearchBudget.STEP_INSTRUCTIONS);
@@ -150,14 +173,17 @@ public final class TransitionTester {
         return new MadeCall(transition, after, outcome, code);
     }
 
-    /** Whether a call was to fail at its n-th allocation or I/O, but has returned before it had that many. */
-    private boolean hasMissedInjectedFailure(Call call, Outcome outcome) {
+    /**
+     * Whether a call returned before it reached the failure that was to be injected. For example, {@code fail-nth=5}
+     * makes the fifth allocation fail, but the call made only three.
+     */
+    private boolean endedBeforeInjectedFailure(Call call, Outcome outcome) {
         Trace.Completion completion = outcome.trace().completion(callNumber);
         boolean returnedWithoutInjection = completion != null && !completion.injected();
         return call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection;
     }
 
-    /** Creates a transition without observations. Its result is a placeholder, which the judge replaces. */
+    /** Creates a transition without a verdict or observations. */
     private Transition unjudgedTransition(Move move, Program program, Reach reach, int steps) {
         return new Transition(
                 state,
@@ -165,7 +191,7 @@ public final class TransitionTester {
                 program,
                 reach,
                 steps,
-                Result.MISSED_PATCH,
+                NOT_YET_JUDGED,
                 /* pages= */ List.of(),
                 /* differences= */ List.of());
     }

@@ -47,23 +47,21 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         for (int i = 0; i < ops.size(); i++) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
-            // Each step starts out as an action of its own.
-            Action step = new Action(i + 1, List.of(op), machine, outcome.machine());
+            Action singleStep = new Action(i + 1, List.of(op), machine, outcome.machine());
             if (known.isMissing(Ops.kindOf(op))) {
-                throw step.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
+                throw singleStep.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
             }
-            step.requireCausable(outcome.result());
+            singleStep.requireCausable(outcome.result());
             if (hasNothingInProgress(machine)) {
                 indexOfActionInProgress = actions.size();
-                actions.add(step);
+                actions.add(singleStep);
             } else if (Ops.kindOf(op).actor() == Actor.OBSERVATION) {
-                actions.add(step);
+                actions.add(singleStep);
             } else {
-                actions.set(
-                        indexOfActionInProgress,
-                        actions.get(indexOfActionInProgress).followedBy(step));
+                Action inProgress = actions.get(indexOfActionInProgress);
+                actions.set(indexOfActionInProgress, inProgress.followedBy(singleStep));
             }
-            machine = step.after;
+            machine = singleStep.after;
         }
         return actions;
     }
@@ -100,15 +98,16 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
      *
      * @throws Untranslatable if the step belongs to another action, which would be a race
      */
-    private Action followedBy(Action step) throws Untranslatable {
+    private Action followedBy(Action singleStep) throws Untranslatable {
         MmId mm = mm();
-        MmId other = step.mm();
-        boolean mayFollow = ActionSteps.mayFollow(firstStep(), step.firstStep());
+        MmId other = singleStep.mm();
+        boolean mayFollow = ActionSteps.mayFollow(firstStep(), singleStep.firstStep());
         boolean otherProcess = mm != null && other != null && !mm.equals(other);
         if (!mayFollow || otherProcess) {
-            throw step.impossible("it races with " + text());
+            throw singleStep.impossible("it races with " + text());
         }
-        return new Action(number, Stream.concat(ops.stream(), step.ops.stream()).toList(), before, step.after);
+        List<Op> joined = Stream.concat(ops.stream(), singleStep.ops.stream()).toList();
+        return new Action(number, joined, before, singleStep.after);
     }
 
     /** Returns the process of the first step, or null if the step names none. */

@@ -62,68 +62,70 @@ final class ActionSteps {
     private static final Map<Class<?>, String> IMPOSSIBLE = new HashMap<>();
 
     static {
-        // In each call, the first class starts the action, and the other classes may follow it.
-        continuesWith(Collapse.class, Collapse.Copy.class, Collapse.Install.class);
-        continuesWith(Cow.Copy.class, Cow.Map.class);
-        continuesWith(Exit.class, Zap.class, Batch.Zap.class);
-        continuesWith(Fork.class, Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class, ZeroPage.Skip.class);
-        continuesWith(Madvise.class, Zap.class, Batch.Zap.class);
-        continuesWith(
-                Migrate.Isolate.class,
-                Migrate.Unmap.class,
-                Migrate.Copy.class,
-                Migrate.Move.class,
-                Migrate.Remap.class,
-                Migrate.Finish.class,
-                Pmd.Unmap.class,
-                Pmd.Remap.class,
-                SoftOffline.class,
-                Split.class,
-                Pmd.Split.class,
-                ZeroPage.Remap.class);
-        continuesWith(Mprotect.class, Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
-        continuesWith(
-                Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
-        continuesWith(Munmap.class, Zap.class, Batch.Zap.class);
-        continuesWith(
-                Pageout.Isolate.class,
-                Pageout.Unmap.class,
-                Pageout.Writepage.class,
-                Pageout.Drop.class,
-                Reclaim.Writeback.class,
-                Reclaim.EndWriteback.class,
-                Reclaim.Isolate.class,
-                Reclaim.Drop.class);
-        continuesWith(Ptrace.Poke.class, Ptrace.Finish.class);
-        continuesWith(
-                Reclaim.AddToSwap.class,
-                Reclaim.Unmap.class,
-                Reclaim.Writeback.class,
-                Reclaim.EndWriteback.class,
-                Reclaim.Isolate.class,
-                Reclaim.Drop.class,
-                Pmd.Split.class,
-                Split.class);
-        continuesWith(
-                Reclaim.Isolate.class,
-                Reclaim.Unmap.class,
-                Reclaim.Writeback.class,
-                Reclaim.EndWriteback.class,
-                Reclaim.Isolate.class,
-                Reclaim.Drop.class,
-                Pmd.Split.class,
-                Split.class);
-        continuesWith(Shmem.Lookup.class, SwapIn.Read.class, Shmem.SwapIn.class);
-        continuesWith(
-                SwapIn.Lookup.class,
-                SwapIn.Read.class,
-                LargeSwapIn.Read.class,
-                SwapIn.Map.class,
-                LargeSwapIn.Map.class,
-                Shmem.SwapIn.class,
-                WritableSwapIn.class);
-        continuesWith(
-                Swapoff.class, Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
+        startingWith(Collapse.class).mayContinueWith(Collapse.Copy.class, Collapse.Install.class);
+        startingWith(Cow.Copy.class).mayContinueWith(Cow.Map.class);
+        startingWith(Exit.class).mayContinueWith(Zap.class, Batch.Zap.class);
+        startingWith(Fork.class)
+                .mayContinueWith(Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class, ZeroPage.Skip.class);
+        startingWith(Madvise.class).mayContinueWith(Zap.class, Batch.Zap.class);
+        startingWith(Migrate.Isolate.class)
+                .mayContinueWith(
+                        Migrate.Unmap.class,
+                        Migrate.Copy.class,
+                        Migrate.Move.class,
+                        Migrate.Remap.class,
+                        Migrate.Finish.class,
+                        Pmd.Unmap.class,
+                        Pmd.Remap.class,
+                        SoftOffline.class,
+                        Split.class,
+                        Pmd.Split.class,
+                        ZeroPage.Remap.class);
+        startingWith(Mprotect.class)
+                .mayContinueWith(Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
+        startingWith(Mremap.class)
+                .mayContinueWith(
+                        Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
+        startingWith(Munmap.class).mayContinueWith(Zap.class, Batch.Zap.class);
+        startingWith(Pageout.Isolate.class)
+                .mayContinueWith(
+                        Pageout.Unmap.class,
+                        Pageout.Writepage.class,
+                        Pageout.Drop.class,
+                        Reclaim.Writeback.class,
+                        Reclaim.EndWriteback.class,
+                        Reclaim.Isolate.class,
+                        Reclaim.Drop.class);
+        startingWith(Ptrace.Poke.class).mayContinueWith(Ptrace.Finish.class);
+        startingWith(Reclaim.AddToSwap.class)
+                .mayContinueWith(
+                        Reclaim.Unmap.class,
+                        Reclaim.Writeback.class,
+                        Reclaim.EndWriteback.class,
+                        Reclaim.Isolate.class,
+                        Reclaim.Drop.class,
+                        Pmd.Split.class,
+                        Split.class);
+        startingWith(Reclaim.Isolate.class)
+                .mayContinueWith(
+                        Reclaim.Unmap.class,
+                        Reclaim.Writeback.class,
+                        Reclaim.EndWriteback.class,
+                        Reclaim.Isolate.class,
+                        Reclaim.Drop.class,
+                        Pmd.Split.class,
+                        Split.class);
+        startingWith(Shmem.Lookup.class).mayContinueWith(SwapIn.Read.class, Shmem.SwapIn.class);
+        startingWith(SwapIn.Lookup.class)
+                .mayContinueWith(
+                        SwapIn.Read.class,
+                        LargeSwapIn.Read.class,
+                        SwapIn.Map.class,
+                        LargeSwapIn.Map.class,
+                        Shmem.SwapIn.class,
+                        WritableSwapIn.class);
+        startingWith(Swapoff.class)
+                .mayContinueWith(Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
 
         impossible(
                 "it needs a race between two steps of a kernel path",
@@ -159,8 +161,15 @@ final class ActionSteps {
 
     private ActionSteps() {}
 
-    private static void continuesWith(Class<? extends Op> first, Class<?>... laterSteps) {
-        LATER_STEPS.put(first, List.of(laterSteps));
+    /** A row of {@link #LATER_STEPS} that is being written. */
+    private record Row(Class<? extends Op> firstStep) {
+        void mayContinueWith(Class<?>... laterSteps) {
+            LATER_STEPS.put(firstStep, List.of(laterSteps));
+        }
+    }
+
+    private static Row startingWith(Class<? extends Op> firstStep) {
+        return new Row(firstStep);
     }
 
     private static void impossible(String reason, Class<?>... steps) {

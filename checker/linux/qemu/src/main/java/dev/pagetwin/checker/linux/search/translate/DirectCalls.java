@@ -47,7 +47,7 @@ record DirectCalls(Script script, Bounds bounds) {
             addMremap(remap);
             return true;
         }
-        Call call = forStepInOpCalls(op);
+        Call call = forSimpleStep(op);
         if (call == null) {
             call = forAccess(op);
         }
@@ -64,10 +64,11 @@ record DirectCalls(Script script, Bounds bounds) {
     }
 
     /**
-     * Looks up a step in {@link OpCalls}, which maps simple steps such as munmap to their calls. Scales the call's
-     * pages and granules to real ones. Returns null if the step is not listed there.
+     * Returns the call for a step that {@link OpCalls} lists, such as munmap, or null for other steps. Scales the
+     * call's pages and granules to real ones. {@link Call#with} ignores an argument that a call does not take, so an
+     * munmap gets no granules.
      */
-    private @Nullable Call forStepInOpCalls(Op op) {
+    private @Nullable Call forSimpleStep(Op op) {
         Call call = OpCalls.of(op);
         if (call == null) {
             return null;

@@ -67,7 +67,10 @@ final class Script {
                 .with(Arg.LEN, pages.len() * scale);
     }
 
-    /** Returns a call for which the calling process does not matter, such as swapoff. Does not append the call. */
+    /**
+     * Returns a call for which the calling process does not matter. If the call takes a swap device, as swapoff does,
+     * it gets the program's device. Does not append the call.
+     */
     Call callByAnyProcess(CallType type) {
         return Call.of(type)
                 .with(Arg.MM, liveProcesses().stream().findFirst().orElse(0))
@@ -94,8 +97,9 @@ final class Script {
      * @param action the steps of the counterexample that the call is meant to cause
      */
     void expect(Action action, StepEffect.Kind kind) {
-        Call lastCall = calls.get(calls.size() - 1);
-        expectedEffects.add(new StepEffect(action.text(), kind, /* call= */ calls.size(), /* page= */ lastCall.va()));
+        int lastCallNumber = calls.size(); // counted from 1
+        int firstPage = calls.get(lastCallNumber - 1).va();
+        expectedEffects.add(new StepEffect(action.text(), kind, lastCallNumber, firstPage));
     }
 
     /**

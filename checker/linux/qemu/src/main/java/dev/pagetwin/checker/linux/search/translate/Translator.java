@@ -109,11 +109,11 @@ public final class Translator {
      * Returns the binary logarithm of the scale. The first rule that applies decides:
      *
      * <ol>
-     *   <li>If the steps use only small pages, the scale is 1.
-     *   <li>If they use a PMD mapping, a PMD of the model becomes a real PMD.
+     *   <li>If the steps use a PMD mapping, a PMD of the model becomes a real PMD.
+     *   <li>If they use only small pages, the scale is 1.
      *   <li>If the model has contpte blocks, a block of the model becomes a real block.
      *   <li>If the kernel has mTHP, the smallest large folio of the steps becomes the smallest real large folio.
-     *   <li>Without mTHP, every real large folio has PMD size, so the scale is as in rule 2.
+     *   <li>Without mTHP, every real large folio has PMD size, so the scale is as in rule 1.
      * </ol>
      */
     private static int log2OfScale(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
@@ -123,16 +123,21 @@ public final class Translator {
                 .min()
                 .orElse(0);
         boolean usesPmd = ops.stream().anyMatch(op -> op instanceof Pmd.Fault || op instanceof Collapse);
-        if (!usesPmd && smallestOrder == 0) {
+        if (usesPmd) {
+            return log2OfPmdScale(bounds, kernel);
+        }
+        if (smallestOrder == 0) {
             return 0;
         }
         int pagesPerContpteBlock = bounds.cont();
-        if (!usesPmd && pagesPerContpteBlock > 1) {
+        if (pagesPerContpteBlock > 1) {
             return kernel.contOrder() - Integer.numberOfTrailingZeros(pagesPerContpteBlock);
         }
-        if (!usesPmd && kernel.has(Feature.MTHP)) {
-            return MIN_ORDER - smallestOrder;
-        }
+        return kernel.has(Feature.MTHP) ? MIN_ORDER - smallestOrder : log2OfPmdScale(bounds, kernel);
+    }
+
+    /** Returns the binary logarithm of the scale at which a PMD of the model becomes a real PMD. */
+    private static int log2OfPmdScale(Bounds bounds, Capabilities kernel) throws Untranslatable {
         require(Feature.THP, kernel);
         int modelPmdOrder = bounds.order();
         return kernel.pmdOrder() - modelPmdOrder;

@@ -20,8 +20,9 @@ import java.util.List;
  * <p>Every argument is an int: 0 or 1 for a flag, and the position of the name for a choice. {@code call.has(arg)}
  * means that the argument is not at its default. For example, an mmap without {@link Arg#MAP} is anonymous.
  *
- * <p>The <em>test range</em> is the {@code memory.pages()} virtual pages that the program may use. In an
- * <em>unchecked</em> program, the specification does not judge what the program reads, so more calls are allowed.
+ * <p>The <em>test range</em> is the {@code memory.pages()} virtual pages that the program may use. What an
+ * <em>unchecked</em> program reads is not compared with the specification. So such a program may also use features that
+ * the specification does not model.
  *
  * @param memory the specification's state before the call
  * @param shape the random choices that hold for the whole program, such as how many mappings have MTE tags
@@ -45,12 +46,12 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             case MAP -> shape.mapWeights().draw(dice);
             case OFF -> ranges.drawFileOffset(vma, range);
             case PROT -> drawProtection(type, vma);
-            // The shape says how many of 4 mmaps ask for PROT_MTE. An mprotect asks for it a third as often.
-            case MTE -> flag(dice.timesOutOf(shape.taggedInFour(), isMmap ? 4 : 12));
+            case MTE -> flag(drawProtMte(isMmap));
             case POPULATE -> flag(dice.oneIn(isMmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.isUnchecked() ? 3 : 20));
             case GROWSDOWN -> flag(mayGrowDown(call) && dice.oneIn(4));
             case DEVICE -> flag(mayMapDevice(call) && dice.oneIn(4));
+            // Whether the mapping goes on for 4 GiB beyond the test range, so that it owns whole page tables.
             case WIDE -> flag(shape.wide() && mayBeWide(call, range));
             case TO -> ranges.drawDestination(type, range);
             case GROW -> drawGrowth(call, range);
@@ -78,11 +79,17 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             // The NUMA node, and the system call that migrates the pages to it.
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case VIA -> dice.weighted(/* move_pages */ 24, /* mbind */ 8, /* migrate_pages */ 1);
-            // These two keep their defaults.
+            // Keep the defaults: migration may move shared pages too, and a report follows no particular page frame.
             case MOVE, PFN -> arg.min();
             case SWAP -> drawSwapDevice();
             default -> drawUniformly(arg);
         };
+    }
+
+    /** Draws whether a call asks for {@code PROT_MTE}. An mprotect does so a third as often as an mmap. */
+    private boolean drawProtMte(boolean isMmap) {
+        int outOf = isMmap ? 4 : 3 * 4;
+        return dice.timesOutOf(shape.taggedInFour(), outOf);
     }
 
     /** Draws the protection. A new or unwritable VMA mostly becomes writable, and a writable one mostly read-only. */
@@ -110,7 +117,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
                 && memory.pages() <= MAX_DEVICE_PAGES;
     }
 
-    /** Whether a mapping may be "wide": go on for 4 GiB beyond the end of the test range, to own whole page tables. */
+    /** Whether a mapping may go on beyond the end of the test range. */
     private boolean mayBeWide(Call call, Range range) {
         return range.end() == memory.pages() && !call.has(Arg.POPULATE) && !call.has(Arg.DEVICE);
     }

@@ -39,16 +39,15 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
         }
         Vma vma = draft.memory().vma(call.mm(), call.va());
         boolean needsVma = call.type().takes(Arg.VA) && call.type() != CallType.MMAP;
-        if (needsVma && !dice.oneIn(8)) {
-            if (!vma.mapped()) {
-                draft.tryAdd(draft.callGenerator().on(CallType.MMAP, call.range()));
-                return;
-            }
-            if (forbids(vma, call.type()) && dice.oneIn(2)) {
-                // With its default arguments, the mprotect makes the VMA readable and writable.
-                CallType allowingCall = vma.has(Vma.Flag.GUARD) ? CallType.GUARD_REMOVE : CallType.MPROTECT;
-                draft.tryAdd(defaultCallOn(allowingCall, draft.callGenerator().wholeVma(call)));
-            }
+        boolean preparesVma = needsVma && !dice.oneIn(8);
+        if (preparesVma && !vma.mapped()) {
+            draft.tryAdd(draft.callGenerator().on(CallType.MMAP, call.range()));
+            return;
+        }
+        if (preparesVma && forbids(vma, call.type()) && dice.oneIn(2)) {
+            // With its default arguments, the mprotect makes the VMA readable and writable.
+            CallType allowingCall = vma.has(Vma.Flag.GUARD) ? CallType.GUARD_REMOVE : CallType.MPROTECT;
+            draft.tryAdd(defaultCallOn(allowingCall, draft.callGenerator().wholeVma(call)));
         }
         addWithPrerequisites(call, vma);
     }
@@ -64,7 +63,8 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
     private void addWithPrerequisites(Call call, Vma vma) {
         switch (call.type()) {
             case UFFD_MOVE -> {
-                // UFFDIO_MOVE needs anonymous pages, and a registered destination that does not overlap them.
+                // UFFDIO_MOVE needs anonymous pages, and a destination that does not overlap them. The destination must
+                // be registered, but the mode does not matter.
                 if (vma.anonymous() && !call.range().overlaps(call.destination())) {
                     addUserfaultCall(call, call.destination(), dice.oneIn(2) ? "wp" : "missing");
                 }
@@ -100,18 +100,19 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
         if (!draft.isSupported(call)) {
             return;
         }
-        addCallToEmpty(range, call, mode);
+        prepareEmptyRange(range, call, mode);
         boolean registered = draft.tryAdd(
                 draft.callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         draft.tryAdd(call);
         // A range in write-protect mode stays registered. In the other modes, it is usually unregistered again.
-        if (registered && !mode.equals("wp") && !dice.oneIn(3)) {
+        boolean unregisters = registered && !mode.equals("wp") && !dice.oneIn(3);
+        if (unregisters) {
             draft.tryAdd(defaultCallOn(CallType.UFFD_UNREGISTER, range));
         }
     }
 
     /** Usually adds a call that removes the pages from a range, so that {@code userfaultCall} can fill the range. */
-    private void addCallToEmpty(Range range, Call userfaultCall, String mode) {
+    private void prepareEmptyRange(Range range, Call userfaultCall, String mode) {
         boolean anonymous = draft.memory().vma(range.mm(), range.va()).anonymous();
         if (userfaultCall.type() == CallType.UFFD_MOVE && (dice.oneIn(2) || !anonymous)) {
             // The destination becomes a new anonymous VMA, with PROT_MTE if the source has that flag.

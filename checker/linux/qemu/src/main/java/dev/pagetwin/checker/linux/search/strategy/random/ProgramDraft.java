@@ -72,8 +72,8 @@ final class ProgramDraft {
         }
         if (call.type() == CallType.CHECKED_LOAD) {
             // A checked load compares the pointer's MTE tag with the memory's tag. Without PROT_MTE it is only an
-            // ordinary load, so it is dropped. In an unchecked program the specification only guesses the VMAs, so the
-            // load is kept.
+            // ordinary load, so it is dropped. The exception is an "unchecked" program, which may make calls that the
+            // specification does not model. Its VMAs are only a guess, so the load is kept.
             if (!memory.isUnchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
@@ -99,8 +99,8 @@ final class ProgramDraft {
         }
         if (call.type().takes(Arg.VA)) {
             // If the call moves pages, as mremap does, the next call mostly uses their new address.
-            boolean followsMove = call.type().takes(Arg.TO) && !dice.oneIn(4);
-            lastRange = followsMove ? call.destination() : call.range();
+            boolean continuesAtDestination = call.type().takes(Arg.TO) && !dice.oneIn(4);
+            lastRange = continuesAtDestination ? call.destination() : call.range();
             touched.set(lastRange.va(), accessiblePart(lastRange).end());
         }
     }

@@ -18,9 +18,10 @@ import java.util.Set;
  * differ. In {@code dice.of}, a value that is listed twice is twice as likely.
  *
  * @param hasLargeRange whether the range of addresses that the program uses is large enough for PMD mappings
- * @param wide whether a mapping that reaches the end of that range goes on for another 4 GiB
+ * @param wide whether a mapping that reaches the end of that range goes on for another 4 GiB, and so owns whole page
+ *     tables
  * @param mapsFile whether the program maps a file. Each program has one file that it can use.
- * @param mapWeights how often an mmap is anonymous, shared, private or droppable
+ * @param mapWeights how often an mmap is anonymous, maps the file shared or private, or has {@code MAP_DROPPABLE}
  * @param usesGuests whether KVM guests access the pages
  * @param taggedInFour out of four mappings, how many have {@code PROT_MTE}
  * @param storesFewValues whether the program stores few different values, so that KSM can merge its pages
@@ -83,6 +84,7 @@ record ProgramShape(
         int wholeFoliosInEight = 0;
         boolean usesLargeFolios = setup.has(Arg.ORDER);
         if (usesLargeFolios) {
+            // Either 7 is twice as likely as 5, or all three values are equally likely.
             wholeFoliosInEight = hasLargeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
         }
         return new ProgramShape(

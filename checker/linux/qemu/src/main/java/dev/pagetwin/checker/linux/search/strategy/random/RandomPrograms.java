@@ -32,19 +32,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Creates the jobs that run long random test programs. Each {@link RandomProgramJob} generates and runs a few programs.
  *
- * <p>The {@link Corpus} holds the search's interesting tests of single calls. Such a test is a {@link Transition}: one
- * call (a {@link Move}) in one state of memory. Half of the programs begin in the state of a transition, and favour its
- * type of call. The others begin in a {@link StartState}: a folio in some initial condition, with no further calls.
+ * <p>A program begins in a {@link State} of memory. Half of the programs begin in a plain {@link StartState}, such as a
+ * swapped-out shared folio. The others continue an interesting test from the {@link Corpus}. Such a test is a {@link
+ * Transition}: one call in one state.
  *
- * <p>If a call of a random program reaches new code, a later job tests that call on its own. This makes it a transition
- * of the corpus, where the rest of the search finds it.
+ * <p>Results also flow back. If a call of a random program runs new code, a later job retests that call on its own.
+ * This adds it to the corpus, where the rest of the search finds it.
  */
 public final class RandomPrograms implements Source {
     private static final int PROGRAMS_PER_JOB = 4;
     static final int CALLS_PER_PROGRAM = 30;
 
-    /** How many of the earlier calls {@link #asTransition} keeps in its second attempt. */
+    /** How many of the earlier calls {@link #retestJob} keeps in its second attempt. */
     private static final int FEW_EARLIER_CALLS = 4;
+
+    /**
+     * A call of a random program that is worth testing on its own.
+     *
+     * @param before the program's start state, and the calls that came before this call
+     */
+    private record PromisingCall(State before, Move move) {}
 
     private final Corpus corpus;
     private final List<StartState> starts;
@@ -56,8 +63,8 @@ public final class RandomPrograms implements Source {
 
     private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
 
-    /** The calls that wait to be repeated as transitions. Each is given as a state whose last move is the call. */
-    private final Deque<State> promisingCalls = new ArrayDeque<>();
+    /** The calls that wait to be retested. */
+    private final Deque<PromisingCall> promisingCalls = new ArrayDeque<>();
 
     /** How many jobs with random programs have been created. */
     private int programJobs;
@@ -75,56 +82,66 @@ public final class RandomPrograms implements Source {
 
     @Override
     public @Nullable Job next() {
-        if (!promisingCalls.isEmpty()) {
-            return asTransition(promisingCalls.remove());
-        }
-        List<State> from = new ArrayList<>();
-        Set<CallType> favoured = new TreeSet<>();
+        return promisingCalls.isEmpty() ? randomProgramJob() : retestJob(promisingCalls.remove());
+    }
+
+    private Job randomProgramJob() {
+        List<State> firstStates = new ArrayList<>();
+        Set<CallType> favouredTypes = new TreeSet<>();
         for (Transition transition : transitions.next(PROGRAMS_PER_JOB / 2)) {
-            // Begin either just before or just after the transition's call.
-            from.add(dice.oneIn(2) ? transition.from() : transition.after());
-            favoured.add(transition.move().type());
+            // Begin either just before or just after the transition's call, and make more calls of its type.
+            firstStates.add(dice.oneIn(2) ? transition.from() : transition.after());
+            favouredTypes.add(transition.move().type());
         }
-        while (from.size() < PROGRAMS_PER_JOB) {
-            from.add(new State(dice.of(starts)));
+        while (firstStates.size() < PROGRAMS_PER_JOB) {
+            firstStates.add(new State(dice.of(starts)));
         }
-        // All programs get the same swap device. The first use of a device looks like a leak, and ruling that out is
-        // costly.
-        List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
-        from.replaceAll(state -> withValuesIfValid(state, device));
+        useSameSwapDevice(firstStates);
         // Programs with zswap come last (false sorts before true). Once zswap has been on, the kernel reads no large
         // folio from swap, which would weaken the later programs.
-        from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
+        firstStates.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         programJobs++;
-        // cpusForJob() gives two CPUs to every fourth job. Doubling the job's number makes that every other job here. A
-        // search that only builds an index (of which calls reach which functions) always uses one CPU.
-        int cpus = corpus.buildsIndex()
-                ? 1
-                : SearchBudget.cpusForJob(2 * programJobs, corpus.kernels().features());
-        return new RandomProgramJob(from, List.copyOf(favoured), cpus, dice.nextSeed());
+        return new RandomProgramJob(firstStates, List.copyOf(favouredTypes), cpusForLatestJob(), dice.nextSeed());
     }
 
     /**
-     * Returns {@code state} with other properties, such as {@code swap=zram}, or unchanged if that would be invalid.
+     * Gives all states the swap device of the first, where that is valid. The job looks for leaks by comparing the
+     * kernel's counters before and after its programs. The first use of each device moves those counters as a leak
+     * would, and it takes further runs to rule that out.
      */
-    private State withValuesIfValid(State state, List<Dimension.Value> values) {
-        StartState varied = corpus.validStartStates().nearestWith(state.start(), values);
-        return new State(Objects.requireNonNullElse(varied, state.start()), state.moves());
+    private void useSameSwapDevice(List<State> states) {
+        Dimension.Value swapDevice = states.get(0).start().get("swap");
+        states.replaceAll(state -> withSwapDevice(state, swapDevice));
+    }
+
+    /** Returns the most similar valid state that has this swap device, or {@code state} itself if there is none. */
+    private State withSwapDevice(State state, Dimension.Value swapDevice) {
+        StartState similar = corpus.validStartStates().nearestWith(state.start(), List.of(swapDevice));
+        return new State(Objects.requireNonNullElse(similar, state.start()), state.moves());
+    }
+
+    /** Returns 1 or 2. Apart from the first few jobs, every other job gets two CPUs if the kernel supports that. */
+    private int cpusForLatestJob() {
+        if (corpus.buildsIndex()) {
+            // The search only records which calls reach which functions.
+            return 1;
+        }
+        // The usual rule gives two CPUs to job numbers that are multiples of 4. So number these jobs 2, 4, 6 and so on.
+        int jobNumber = 2 * programJobs;
+        return SearchBudget.cpusForJob(jobNumber, corpus.kernels().features());
     }
 
     /**
-     * Returns the job that repeats the last call of a state as a transition. Usually few of the earlier calls matter,
-     * so the call is tried three times: after only the previous call, after the last few calls, and after all earlier
-     * calls.
+     * Returns the job that tests a call on its own. Usually few of the earlier calls matter, so the call is tried three
+     * times: after only the previous call, after the last few calls, and after all earlier calls.
      */
-    private static Job asTransition(State afterCall) {
-        List<Move> earlier = afterCall.beforeLastMove().moves();
+    private static Job retestJob(PromisingCall call) {
+        List<Move> earlier = call.before().moves();
         Set<TransitionPlan> plans = new LinkedHashSet<>();
         for (int kept : List.of(1, FEW_EARLIER_CALLS, earlier.size())) {
             List<Move> lastMoves = earlier.subList(Math.max(0, earlier.size() - kept), earlier.size());
-            State state = new State(afterCall.start(), lastMoves);
-            plans.add(
-                    new TransitionPlan(state, List.of(afterCall.lastMove()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
+            State state = new State(call.before().start(), lastMoves);
+            plans.add(new TransitionPlan(state, List.of(call.move()), TransitionChecks.READ_BACK_IF_PATCH_RAN));
         }
         return new TransitionJob(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
     }
@@ -137,17 +154,27 @@ public final class RandomPrograms implements Source {
     public void learn(Job job, JobResult result) {
         knownCode.or(corpus.codeRunByTransitions());
         List<JobResult.RandomCall> mostNewCodeFirst = result.randomCalls().stream()
-                .sorted(Comparator.comparingInt(call -> -call.code().countRunsNotCoveredBy(knownCode)))
+                .sorted(Comparator.comparingInt(this::amountOfNewCode).reversed())
                 .toList();
-        for (int i = 0; i < mostNewCodeFirst.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
-            JobResult.RandomCall call = mostNewCodeFirst.get(i);
+        for (JobResult.RandomCall call : mostNewCodeFirst) {
+            if (promisingCalls.size() >= PROGRAMS_PER_JOB) {
+                return;
+            }
             Move move = call.after().lastMove();
             boolean ranPatch = corpus.kernels().patch().isRunBy(call.code());
-            boolean newCode = call.code().addToAndReportGrowth(knownCode);
-            boolean newCallInPatch = ranPatch && typesThatRanPatch.add(move.type());
-            if (newCode || newCallInPatch) {
-                promisingCalls.add(call.after());
+            boolean ranNewCode = call.code().addToAndReportGrowth(knownCode);
+            boolean isFirstOfTypeInPatch = ranPatch && !typesThatRanPatch.contains(move.type());
+            if (ranPatch) {
+                typesThatRanPatch.add(move.type());
+            }
+            if (ranNewCode || isFirstOfTypeInPatch) {
+                promisingCalls.add(new PromisingCall(call.after().beforeLastMove(), move));
             }
         }
+    }
+
+    /** Counts the stretches of consecutive instructions that a call ran, and that contain a new instruction. */
+    private int amountOfNewCode(JobResult.RandomCall call) {
+        return call.code().countRunsNotCoveredBy(knownCode);
     }
 }

@@ -51,8 +51,8 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
         int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
         // The shape says how many of 8 calls cover a whole folio. A load or store does so a third as often.
-        int outOf = type.isMemoryAccess() ? 3 * 8 : 8;
-        if (type == CallType.COLLAPSE || dice.timesOutOf(shape.wholeFoliosInEight(), outOf)) {
+        int rarity = type.isMemoryAccess() ? 3 : 1;
+        if (type == CallType.COLLAPSE || dice.timesOutOf(shape.wholeFoliosInEight(), 8 * rarity)) {
             int folioOrder = memory.setup().get(Arg.ORDER);
             len = 1 << folioOrder;
         }
@@ -149,8 +149,7 @@ record RangeGenerator(Memory memory, ProgramShape shape, Dice dice) {
         if (va <= 0 || va >= memory.pages()) {
             return false;
         }
-        // pagesFurtherOn(n) adds n to the file offset. Even with n = 0, it drops the flags that belong to single PTEs.
-        Vma actual = memory.vma(mm, va).pagesFurtherOn(0);
+        Vma actual = memory.vma(mm, va).withoutPteFlags();
         Vma ifContinued = memory.vma(mm, va - 1).pagesFurtherOn(1);
         return actual.equals(ifContinued);
     }
