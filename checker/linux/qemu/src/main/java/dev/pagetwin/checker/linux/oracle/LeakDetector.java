@@ -70,17 +70,17 @@ public final class LeakDetector {
         this.rounds = new LeakRounds(runner, programs);
     }
 
-    /** Resets the VM, runs the first round, and then does a {@linkplain #quickDriftAfterFirstRound quick check}. */
-    public CounterReading quickDriftFromBoot() {
+    /** Resets the VM, runs the first round, and then does a {@linkplain #measureGrowthAfterRun quick check}. */
+    public CounterReading rerunAndMeasureGrowth() {
         CounterReading crashReading = rounds.runFirstRound();
-        return crashReading == null ? quickDriftAfterFirstRound() : crashReading;
+        return crashReading == null ? measureGrowthAfterRun() : crashReading;
     }
 
     /**
      * Measures the drift with only a few readings, which can raise the suspicion of a leak but not prove one. The
      * caller must just have run the first round, from the state after the boot.
      */
-    public CounterReading quickDriftAfterFirstRound() {
+    public CounterReading measureGrowthAfterRun() {
         return driftAfterFirstRound(QUICK_READINGS, LeakCounter::needsRepetition);
     }
 

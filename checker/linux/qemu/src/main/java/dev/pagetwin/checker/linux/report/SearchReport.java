@@ -189,7 +189,7 @@ public record SearchReport(
         if (chains.chainCount() > 0) {
             summary.note(
                     Topic.FOLLOWED,
-                    Phrases.count(chains.followedCount(), "state")
+                    Phrases.count(chains.countStatesWithFurtherCall(), "state")
                             + " that seemed to differ from the base, by "
                             + ChangeText.describeChains(chains.chainCount(), chains.longestChain()));
         }

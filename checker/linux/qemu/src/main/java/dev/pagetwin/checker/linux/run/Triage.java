@@ -86,7 +86,7 @@ final class Triage {
         run.judge().reportProgressTo(activity -> {});
         // Release the VMs that the judge has used, so that the threads of the search can use them again.
         run.releaseVms();
-        return MeteredKernel.steps(run.cost() - costBefore);
+        return MeteredKernel.costToSteps(run.cost() - costBefore);
     }
 
     /** Names a failure at once, since confirming and shrinking it can take long. */

@@ -115,16 +115,16 @@ public final class CorpusQueue {
     }
 
     /** Takes the next turn, and returns its transition or null. */
-    public @Nullable Transition poll() {
+    public @Nullable Transition nextTransition() {
         Turn turn = nextTurn();
         return turn == null ? null : turn.transition;
     }
 
     /** Takes up to {@code count} turns, and returns their transitions. */
-    public List<Transition> next(int count) {
+    public List<Transition> nextTransitions(int count) {
         List<Transition> taken = new ArrayList<>();
         while (taken.size() < count) {
-            Transition transition = poll();
+            Transition transition = nextTransition();
             if (transition == null) {
                 break;
             }
@@ -138,7 +138,7 @@ public final class CorpusQueue {
      * For example, with the dimension "folio" they all have the same folio size.
      */
     public List<Transition> nextWithSameValueOf(int count, String dimension) {
-        Transition first = poll();
+        Transition first = nextTransition();
         if (first == null) {
             return List.of();
         }

@@ -56,12 +56,12 @@ public final class DifferingStates {
     /**
      * A state in which the kernels differ, and in which further calls are to be made.
      *
-     * @param differing the properties of pages that only one kernel has, such as {@code -saved tags}. Empty if only a
+     * @param differingProperties the properties of pages that only one kernel has, such as {@code -saved tags}. Empty if only a
      *     call's result, a VMA or a counter differs
      * @param callsInChain how many calls were made since the kernels first differed
      * @param isNewDifference whether no earlier state differed in the same properties
      */
-    public record DifferingState(State state, List<String> differing, int callsInChain, boolean isNewDifference) {}
+    public record DifferingState(State state, List<String> differingProperties, int callsInChain, boolean isNewDifference) {}
 
     /** The calls that one batch of tests is to try in a differing state. */
     public record Turn(State state, List<Move> moves) {}
@@ -141,9 +141,9 @@ public final class DifferingStates {
 
     /** Records the last call of {@code now} for {@link #movesThatChanged}, if other properties differ since then. */
     private void rememberIfDifferenceChanged(DifferingState before, PageDifference now) {
-        if (!before.differing.equals(now.differing())) {
+        if (!before.differingProperties.equals(now.differing())) {
             movesByChangedDifference
-                    .computeIfAbsent(before.differing, absent -> new LinkedHashSet<>())
+                    .computeIfAbsent(before.differingProperties, absent -> new LinkedHashSet<>())
                     .add(now.after().lastMove());
         }
     }
@@ -159,7 +159,7 @@ public final class DifferingStates {
      * Queues a state, with no penalty, in which some counter, call's result or the like differs for the first time. The
      * pages need not differ yet: a wrong flag of a VMA, for example, may affect them only in a later call.
      */
-    void addFirstOfObservable(State state) {
+    void addNewObservableDifference(State state) {
         enqueue(
                 new DifferingState(
                         state, /* differing= */ List.of(), /* callsInChain= */ 0, /* isNewDifference= */ true),
@@ -190,7 +190,7 @@ public final class DifferingStates {
             if (moves.isEmpty()) {
                 continue;
             }
-            boolean pagesDiffer = !candidate.differing.isEmpty();
+            boolean pagesDiffer = !candidate.differingProperties.isEmpty();
             if (pagesDiffer) {
                 inTurn.put(candidate.state, new Entry(candidate, next.penalty + PENALTY_PER_TURN, next.arrival));
             }
@@ -256,8 +256,8 @@ public final class DifferingStates {
     }
 
     /** The number of differing states in which no further call has been made. */
-    public long unfollowedCount() {
-        return everQueued.size() - statistics.followedCount();
+    public long countStatesWithoutFurtherCall() {
+        return everQueued.size() - statistics.countStatesWithFurtherCall();
     }
 
     /** How many further calls were made, and in how many states. */
@@ -282,7 +282,7 @@ public final class DifferingStates {
         }
 
         /** The number of differing states in which a further call has been made. */
-        public long followedCount() {
+        public long countStatesWithFurtherCall() {
             return followed.size();
         }
 

@@ -39,9 +39,9 @@ public record JobResult(
         List<TestedTransition> transitions,
         List<PageDifference> pageDifferences,
         List<RandomCall> randomCalls,
-        List<Schedule> schedules,
+        List<PassedRace> schedules,
         List<Replayed> replayed,
-        List<Answered> answers,
+        List<RunsWithOutcome> answers,
         List<PreemptionPoints> points,
         List<Failed> failures,
         List<String> errors,
@@ -114,15 +114,15 @@ public record JobResult(
      * @param code the code that the race ran in the changed functions; all code that it ran if there is no patch
      * @param points the length of the first call: the number of instructions at which it can be interrupted
      */
-    public record Schedule(State from, Race race, Reach reach, Code code, int points) {}
+    public record PassedRace(State from, Race race, Reach reach, Code code, int points) {}
 
     /**
      * A group of {@code count} runs of a litmus test with the same outcome, {@code answer}. The program and the code
      * come from the first run of the group.
      */
-    public record Answered(Program program, RunOutcome answer, int count, Code code) {
-        public Answered plus(int more) {
-            return new Answered(program, answer, count + more, code);
+    public record RunsWithOutcome(Program program, RunOutcome answer, int count, Code code) {
+        public RunsWithOutcome plus(int more) {
+            return new RunsWithOutcome(program, answer, count + more, code);
         }
     }
 

@@ -70,7 +70,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
      * remaining programs form a new batch on a fresh kernel.
      */
     public static List<Outcome> runAndCheck(Worker worker, List<Program> programs) {
-        Runner runner = worker.tested().runner();
+        Runner runner = worker.tested().forgetPrefixAndGetRunner();
         List<Outcome> outcomes = new ArrayList<>();
         // The programs since the last boot, without one that has crashed the kernel.
         List<Program> batch = new ArrayList<>();
@@ -90,19 +90,19 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
                 batch.add(program);
             } else if (!batch.isEmpty()) {
                 // The crash has lost the counters, so the programs before it have to run again.
-                reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftFromBoot());
+                reportLeaks(worker, batch, runner.leakDetector(batch).rerunAndMeasureGrowth());
                 batch.clear();
             }
         }
         if (!batch.isEmpty()) {
-            reportLeaks(worker, batch, runner.leakDetector(batch).quickDriftAfterFirstRound());
+            reportLeaks(worker, batch, runner.leakDetector(batch).measureGrowthAfterRun());
         }
         return outcomes;
     }
 
     private static void reportLeaks(Worker worker, List<Program> batch, CounterReading growth) {
         worker.result().statistics().addLeakCheck(growth.usage());
-        new CulpritSearch(worker, worker.tested().runner()).reportCulprits(batch, growth);
+        new CulpritSearch(worker, worker.tested().forgetPrefixAndGetRunner()).reportCulprits(batch, growth);
     }
 
     /**
@@ -133,7 +133,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
                 repeatAndReport(programs);
             } else if (!others.isEmpty()) {
                 // The other programs may have a leak of their own.
-                reportCulprits(others, runner.leakDetector(others).quickDriftFromBoot());
+                reportCulprits(others, runner.leakDetector(others).rerunAndMeasureGrowth());
             }
         }
 

@@ -68,7 +68,7 @@ public final class MeteredKernel {
      * Returns the runner, for running whole programs. Their work is counted too. Running a whole program discards the
      * snapshot, so the entered prefix is forgotten here.
      */
-    public Runner runner() {
+    public Runner forgetPrefixAndGetRunner() {
         enteredPrefix = null;
         return runner;
     }
@@ -76,12 +76,12 @@ public final class MeteredKernel {
     /** The work so far, in steps of the search budget. */
     long steps() {
         long stepsWithSnapshots = instructions / SearchBudget.STEP_INSTRUCTIONS;
-        long stepsOfWholePrograms = steps(runner.cost() - startCost);
+        long stepsOfWholePrograms = costToSteps(runner.cost() - startCost);
         return stepsWithSnapshots + stepsOfWholePrograms;
     }
 
     /** Converts a {@link Runner#cost} to steps. */
-    public static long steps(long cost) {
+    public static long costToSteps(long cost) {
         return cost / RUNNER_COST_PER_STEP;
     }
 
@@ -135,7 +135,7 @@ public final class MeteredKernel {
      */
     public Observed observe(@Nullable Program earlier, Program prefix, Program whole) {
         int callNumber = prefix.calls().size() + 1;
-        Outcome afterPrefix = earlier == null ? enter(prefix) : runner().pauseAfter(earlier, prefix);
+        Outcome afterPrefix = earlier == null ? enter(prefix) : forgetPrefixAndGetRunner().pauseAfter(earlier, prefix);
         if (!afterPrefix.isPaused()) {
             return observed(afterPrefix, whole, callNumber, /* countersBefore= */ Map.of());
         }

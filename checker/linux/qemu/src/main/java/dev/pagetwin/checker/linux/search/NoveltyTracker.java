@@ -100,7 +100,7 @@ final class NoveltyTracker {
                     differingObservables.add(difference.observable().name());
             if (differsForFirstTime) {
                 novelties.add(Novelty.NEW_PATH);
-                differingStates.addFirstOfObservable(transition.after());
+                differingStates.addNewObservableDifference(transition.after());
             }
         }
         if (ranNewCode) {

@@ -217,7 +217,7 @@ public final class Worker implements Stop {
      * of {@code tested().runner()} would not count them.
      */
     public Outcome runAndCountChecks(Program program) {
-        Outcome outcome = tested.runner().run(program);
+        Outcome outcome = tested.forgetPrefixAndGetRunner().run(program);
         result.statistics().addChecks(outcome);
         return outcome;
     }
@@ -230,7 +230,7 @@ public final class Worker implements Stop {
         MeteredKernel baseKernel = base;
         int firstCallToJudge = 1;
         if (baseKernel != null && Regression.needsRunOnBase(onTested, firstCallToJudge)) {
-            Outcome onBase = baseKernel.runner().run(onTested.program());
+            Outcome onBase = baseKernel.forgetPrefixAndGetRunner().run(onTested.program());
             checkForRegression(onTested, onBase);
         }
     }

@@ -20,7 +20,7 @@ import java.util.Set;
  * @param planned the kinds of search that the series may need
  */
 record Budgets(Budget given, Set<Purpose> planned) {
-    /** The default budget in {@link #forKnownCode}: a quarter of the first search's default. */
+    /** The default budget in {@link #forSearchFromKnownCalls}: a quarter of the first search's default. */
     private static final long SHORT_SEARCH_STEPS = SearchBudget.FOR_PATCH.steps() / 4;
 
     /** The purpose of a search, with its weight when {@code --steps} is divided. */
@@ -48,7 +48,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      * @param searches how many searches divide the share of {@code purpose} among them
      */
     Budget forNewCode(Purpose purpose, int searches) {
-        return given.steps() == null ? Budget.DEFAULT : forKnownCode(purpose, searches);
+        return given.steps() == null ? Budget.DEFAULT : forSearchFromKnownCalls(purpose, searches);
     }
 
     /**
@@ -56,7 +56,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      *
      * @param searches how many searches divide the share of {@code purpose} among them
      */
-    Budget forKnownCode(Purpose purpose, int searches) {
+    Budget forSearchFromKnownCalls(Purpose purpose, int searches) {
         Long steps = given.steps();
         return new Budget(/* time= */ null, steps == null ? SHORT_SEARCH_STEPS : share(steps, purpose, searches));
     }

@@ -150,9 +150,9 @@ record CoverageStage(KernelPair pair) {
     private SeriesResults searchPatched(List<State> calls, SeriesResults earlier, Budgets budgets) {
         Session furtherSession = pair.session()
                 .forFurtherSearch(
-                        "for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+                        "for deleted lines", budgets.forSearchFromKnownCalls(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
         KernelSearch.Indexing indexing = budgets.indexingOfFurtherSearch();
-        SeriesResults results = pair.rebootAndRun(
+        SeriesResults results = pair.runInNewSession(
                 furtherSession, earlier, (rebooted, run) -> rebooted.search(run, indexing, earlier, calls));
         List<TestResult> behaviourChanges = furtherSession.summary().changes();
         pair.session().summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", behaviourChanges);

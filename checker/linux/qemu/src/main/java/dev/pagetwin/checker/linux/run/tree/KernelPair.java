@@ -34,14 +34,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param session the budget, settings and results of this round of testing
  * @param coverage maps the changed lines to instructions of the patched kernel
- * @param vm the settings of the patched kernel's QEMU guest, which reports the changed code that it runs
+ * @param patchedVmConfig the settings of the patched kernel's QEMU guest, which reports the changed code that it runs
  * @param patched runs programs on the patched kernel, in a guest with those settings
  * @param base null if it does not build or boot
  */
 record KernelPair(
         Session session,
         PatchCoverage coverage,
-        VmConfig vm,
+        VmConfig patchedVmConfig,
         Runner patched,
         @Nullable BaseKernel base) {
     /** The share of the remaining progress bar that explaining the failures takes. */
@@ -83,7 +83,7 @@ record KernelPair(
     }
 
     KernelPair withBudget(Budget budget) {
-        return new KernelPair(session.withBudget(budget), coverage, vm, patched, base);
+        return new KernelPair(session.withBudget(budget), coverage, patchedVmConfig, patched, base);
     }
 
     /**
@@ -92,7 +92,7 @@ record KernelPair(
      */
     SeriesResults runAndExplainFailures(Consumer<KernelRun> command) {
         // The run is null if the kernel fails at boot, or while its features are detected. Blame explains that too.
-        KernelRun run = session.run(vm, patched, base, command);
+        KernelRun run = session.run(patchedVmConfig, patched, base, command);
         if (run == null) {
             session.summary().markEndedAtBoot();
         }
@@ -160,10 +160,10 @@ record KernelPair(
      * @param earlier the results of the earlier sessions
      * @param command receives the new pair, and the run on it
      */
-    SeriesResults rebootAndRun(
+    SeriesResults runInNewSession(
             Session newSession, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
-            VmConfig newVm = newSession.vm(newSession.kernels().patched()).withChangedCode(vm.changedCode());
+            VmConfig newVm = newSession.vm(newSession.kernels().patched()).withChangedCode(patchedVmConfig.changedCode());
             KernelPair pair = new KernelPair(newSession, coverage, newVm, guests.runner(newVm), base);
             return pair.runAndExplainFailures(run -> {
                 // Pass on the failures of the base that the earlier sessions have found.

@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Runs the commands {@code check}, {@code run}, {@code explore}, {@code replay} and {@code shrink} on the kernels that
- * {@link OpenSeries} has built from a source tree. Each command distinguishes two cases:
+ * {@link SeriesUnderTest} has built from a source tree. Each command distinguishes two cases:
  *
  * <ul>
  *   <li>With a patch series, a {@link KernelPair} tests the patched kernel against its base, the kernel without the

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * What {@code pagetwin linux} tests when it is given {@code --tree}: a kernel source tree and a patch series. The
  * kernel is built with and without the series, and the two builds are compared. This record holds the options.
- * {@link OpenSeries} does the builds, and {@link LinuxRun} the tests.
+ * {@link SeriesUnderTest} does the builds, and {@link LinuxRun} the tests.
  *
  * @param setup provides QEMU and the compilers
  * @param counterexampleFiles the saved failing programs that {@code linux check} replays first
@@ -114,14 +114,14 @@ public record LinuxTarget(
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        try (OpenSeries series = new OpenSeries(this)) {
+        try (SeriesUnderTest series = new SeriesUnderTest(this)) {
             return series.check(tests, context);
         }
     }
 
     @Override
     public OpenKernel open() {
-        return new OpenSeries(this);
+        return new SeriesUnderTest(this);
     }
 
     @Override
@@ -156,8 +156,8 @@ public record LinuxTarget(
 
     /** Builds the kernels, runs a command that needs none of the user's own tests, and shuts the VMs down. */
     private RunResult buildAndRun(RunContext context, Function<LinuxRun, RunResult> command) {
-        try (OpenSeries series = new OpenSeries(this)) {
-            return series.run(UserTests.NONE, context, (linuxRun, unusedTests) -> command.apply(linuxRun));
+        try (SeriesUnderTest series = new SeriesUnderTest(this)) {
+            return series.prepareAndRun(UserTests.NONE, context, (linuxRun, unusedTests) -> command.apply(linuxRun));
         }
     }
 }

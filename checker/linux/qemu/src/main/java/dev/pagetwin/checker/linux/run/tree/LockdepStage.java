@@ -94,7 +94,7 @@ final class LockdepStage {
     /** Returns the failed and inconclusive results. A broken base gives none, since that is not the series' fault. */
     private List<TestResult> buildAndTest(
             SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
-        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
+        Budget budget = budgets.forSearchFromKnownCalls(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
         Session buildSession = session.forFurtherSearch(STAGE_LABEL, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
         Series series = session.series();
@@ -138,7 +138,7 @@ final class LockdepStage {
         Session testSession = session.forFurtherSearch(STAGE_LABEL, budget)
                 .withKernels(pair.session().kernels());
         LockdepTests lockdepTests = new LockdepTests(tests, earlier, session.summary());
-        SeriesResults results = pair.rebootAndRun(testSession, earlier, lockdepTests::runOn);
+        SeriesResults results = pair.runInNewSession(testSession, earlier, lockdepTests::runOn);
         session.summary().addFurtherSearch(testSession.summary(), STAGE_LABEL, /* furtherChanges= */ List.of());
         return results.withTests(results.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))

@@ -20,7 +20,7 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the two kernels of a patch series for {@link OpenSeries}: the base (without the patches) and the patched
+ * Builds the two kernels of a patch series for {@link SeriesUnderTest}: the base (without the patches) and the patched
  * kernel. It also adds notes on the build to the summary, for example on new compiler warnings, or on a patch in the
  * middle of the series after which the tree does not compile. These notes do not change the verdict.
  */

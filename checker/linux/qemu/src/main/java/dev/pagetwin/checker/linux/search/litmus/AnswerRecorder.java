@@ -46,7 +46,7 @@ final class AnswerRecorder {
      * only the count of that answer goes up.
      */
     void add(Program program, Outcome outcome) {
-        List<JobResult.Answered> answers = worker.result().answers();
+        List<JobResult.RunsWithOutcome> answers = worker.result().answers();
         Trace trace = outcome.trace();
         if (outcome.failure() != null || outcome.whyAbandoned() != null) {
             worker.count(
@@ -54,15 +54,15 @@ final class AnswerRecorder {
                     outcome.failure() != null ? "failed" : "ended early: " + outcome.whyAbandoned(),
                     1);
             // The run has no answer. An empty one with a count of 0 still records the kernel code that ran.
-            answers.add(new JobResult.Answered(program, new RunOutcome(List.of()), /* count= */ 0, codeOfCalls(trace)));
+            answers.add(new JobResult.RunsWithOutcome(program, new RunOutcome(List.of()), /* count= */ 0, codeOfCalls(trace)));
             return;
         }
         RunOutcome answer = answerOf(program, trace);
         boolean reachedNewCode = trace.addCoverageSincePauseTo(executedSoFar);
         int sameAnswerIndex =
-                answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
+                answers.stream().map(JobResult.RunsWithOutcome::answer).toList().indexOf(answer);
         if (reachedNewCode || sameAnswerIndex < 0) {
-            answers.add(new JobResult.Answered(program, answer, /* count= */ 1, codeOfCalls(trace)));
+            answers.add(new JobResult.RunsWithOutcome(program, answer, /* count= */ 1, codeOfCalls(trace)));
         } else {
             answers.set(sameAnswerIndex, answers.get(sameAnswerIndex).plus(1));
         }

@@ -33,7 +33,7 @@ record FrameProbe(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
         if (pages.isEmpty() || runs.program().setup().has(Arg.HUGETLB)) {
             return;
         }
-        Runner runner = runs.worker().tested().runner();
+        Runner runner = runs.worker().tested().forgetPrefixAndGetRunner();
         // First run: load from each page, and observe it.
         List<Call> loads = new ArrayList<>();
         pages.forEach(page -> loads.addAll(List.of(page.call(CallType.LOAD), ProbeRuns.observe(page))));

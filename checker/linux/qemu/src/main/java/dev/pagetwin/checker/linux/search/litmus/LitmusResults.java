@@ -67,7 +67,7 @@ public final class LitmusResults {
      *
      * @param variant the form in which the case ran, for example with its racing calls reordered
      */
-    boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
+    boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.RunsWithOutcome runs) {
         runs.code().addToAndReportGrowth(coverageOfCalls);
         boolean havePassed = runs.count() > 0;
         if (!havePassed) {

@@ -128,7 +128,7 @@ final class LitmusSource implements Source {
     private void learnOutcomes(Litmus.Case testCase, Schedules job, JobResult result) {
         results.addJob(testCase, result);
         boolean isSingleRun = job.delays().isEmpty();
-        for (JobResult.Answered runsWithSameOutcome : result.answers()) {
+        for (JobResult.RunsWithOutcome runsWithSameOutcome : result.answers()) {
             boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runsWithSameOutcome);
             boolean hasPassed = runsWithSameOutcome.count() > 0;
             if (checksLeaks && (showsSomethingNew || (isSingleRun && hasPassed))) {

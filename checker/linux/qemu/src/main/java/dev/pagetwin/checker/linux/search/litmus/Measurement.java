@@ -116,7 +116,7 @@ final class Measurement {
     }
 
     private Trace run(Program reading) {
-        Outcome outcome = worker.tested().runner().run(reading);
+        Outcome outcome = worker.tested().forgetPrefixAndGetRunner().run(reading);
         worker.reportFailuresOf(outcome);
         return outcome.trace();
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.litmus.Variant;
 record Profiling(Variant variant) implements Job {
     @Override
     public void run(Worker worker) {
-        Runner runner = worker.tested().runner();
+        Runner runner = worker.tested().forgetPrefixAndGetRunner();
         PreemptionPoints points = PreemptionPointFinder.find(runner, variant.program(), variant.sweptDelayCall());
         if (points != null) {
             worker.result().points().add(points);

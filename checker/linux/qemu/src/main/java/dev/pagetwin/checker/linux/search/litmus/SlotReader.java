@@ -34,7 +34,7 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
 
     /** Reads the slots in a VM whose plugin can read the kernel's state. Does nothing if this kernel has no such VM. */
     void read(List<ObservedPage> pages) {
-        Runner usualRunner = runs.worker().tested().runner();
+        Runner usualRunner = runs.worker().tested().forgetPrefixAndGetRunner();
         // An image describes how to boot a VM. Get one for the same kernel, with the plugin set to read kernel memory.
         // The plugin needs the layout of the kernel's structures. If that is not known yet, it comes from the BTF.
         Vm.Image image = usualRunner.image().withStateReports(() -> readLayoutFromBtf(usualRunner));

@@ -32,7 +32,7 @@ final class BaseComparisons extends TransitionSource {
 
     @Override
     List<TransitionPlan> plans() {
-        return queue.next(TRANSITIONS_PER_JOB).stream()
+        return queue.nextTransitions(TRANSITIONS_PER_JOB).stream()
                 .map(transition ->
                         new TransitionPlan(transition.from(), List.of(transition.move()), TransitionChecks.COMPARE))
                 .toList();

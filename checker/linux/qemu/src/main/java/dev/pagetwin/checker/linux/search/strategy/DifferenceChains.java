@@ -102,7 +102,7 @@ final class DifferenceChains extends TransitionSource {
             return pageMoves;
         }
         List<Move> dependingOnDifference = dice.shuffled(available.all());
-        dependingOnDifference.retainAll(differingStates.movesThatChanged(candidate.differing()));
+        dependingOnDifference.retainAll(differingStates.movesThatChanged(candidate.differingProperties()));
         List<Move> anyMoves = planner.shuffleAndThinOut(available.all());
         for (List<Move> moves : List.of(dependingOnDifference, pageMoves, anyMoves)) {
             List<Move> untried =
@@ -152,6 +152,6 @@ final class DifferenceChains extends TransitionSource {
 
     @Override
     public Map<String, Long> testsLeftOut() {
-        return Map.of("states that differ from the base, and were not followed", differingStates.unfollowedCount());
+        return Map.of("states that differ from the base, and were not followed", differingStates.countStatesWithoutFurtherCall());
     }
 }

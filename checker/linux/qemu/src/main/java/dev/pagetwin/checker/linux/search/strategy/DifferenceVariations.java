@@ -70,7 +70,7 @@ final class DifferenceVariations {
         List<Value> otherValues = dice.shuffled(Dimension.VALUES);
         otherValues.removeAll(cause.state().start().values());
         TryCounts<Value> tries =
-                triedValuesByDifference.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
+                triedValuesByDifference.computeIfAbsent(cause.differingProperties(), absent -> new TryCounts<>());
         List<List<Value>> changes = new ArrayList<>();
         changes.add(drawDefaultValues());
         for (Value value : tries.takeLeastTried(otherValues, count - 1)) {

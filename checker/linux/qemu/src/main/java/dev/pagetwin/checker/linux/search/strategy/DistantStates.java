@@ -77,7 +77,7 @@ final class DistantStates extends TransitionSource {
             return List.of(anyCallsIn(new State(nextStart())));
         }
         List<TransitionPlan> plans = new ArrayList<>();
-        for (Transition transition : queue.next(STATES_PER_JOB)) {
+        for (Transition transition : queue.nextTransitions(STATES_PER_JOB)) {
             State state = new StateBlender(corpus, dice).stateTowards(transition, drawTargetState(transition));
             plans.add(planner.repeatIn(state, transition));
         }

@@ -39,7 +39,7 @@ final class ErrorPathLeakChecks implements Source {
      */
     @Override
     public @Nullable Job next() {
-        return LeakCheck.of(queue.next(1), kernelFeatures);
+        return LeakCheck.of(queue.nextTransitions(1), kernelFeatures);
     }
 
     @Override

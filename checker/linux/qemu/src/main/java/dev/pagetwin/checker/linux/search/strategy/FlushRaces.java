@@ -63,7 +63,7 @@ final class FlushRaces implements Source {
 
     @Override
     public @Nullable Job next() {
-        Transition transition = planner.mayUseTwoCpus() ? queue.poll() : null;
+        Transition transition = planner.mayUseTwoCpus() ? queue.nextTransition() : null;
         if (transition == null) {
             return null;
         }

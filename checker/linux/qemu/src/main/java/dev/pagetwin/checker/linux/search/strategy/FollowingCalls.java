@@ -46,7 +46,7 @@ final class FollowingCalls extends TransitionSource {
 
     @Override
     List<TransitionPlan> plans() {
-        Transition transition = queue.poll();
+        Transition transition = queue.nextTransition();
         return transition == null ? List.of() : List.of(callsInstead(transition), callsAfter(transition));
     }
 

@@ -50,7 +50,7 @@ final class ManySchedules implements Source {
 
     @Override
     public @Nullable Job next() {
-        Transition transition = queue.poll();
+        Transition transition = queue.nextTransition();
         if (transition == null) {
             return null;
         }

@@ -40,7 +40,7 @@ final class OrdinaryFolios extends TransitionSource {
 
     @Override
     List<TransitionPlan> plans() {
-        Transition transition = queue.poll();
+        Transition transition = queue.nextTransition();
         if (transition == null) {
             return List.of();
         }

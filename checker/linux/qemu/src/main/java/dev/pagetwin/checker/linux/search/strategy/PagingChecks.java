@@ -35,7 +35,7 @@ final class PagingChecks implements Source {
     @Override
     public @Nullable Job next() {
         List<Program> programs = new ArrayList<>();
-        for (Transition transition : queue.next(TRANSITIONS_PER_JOB)) {
+        for (Transition transition : queue.nextTransitions(TRANSITIONS_PER_JOB)) {
             programs.addAll(PagingJob.programsFor(kernel, transition.from(), transition.move()));
         }
         return programs.isEmpty() ? null : new PagingJob(programs);

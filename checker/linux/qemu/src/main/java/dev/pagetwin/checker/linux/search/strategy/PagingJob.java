@@ -104,7 +104,7 @@ record PagingJob(List<Program> programs) implements Job {
                 worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
                 continue;
             }
-            Outcome unpatched = base.runner().run(patched.program());
+            Outcome unpatched = base.forgetPrefixAndGetRunner().run(patched.program());
             worker.count(Counter.PAGING_BROKEN_ON_BASE, unpatched.isCompleted() ? 0 : 1);
             worker.checkForRegression(patched, unpatched);
         }

@@ -76,7 +76,7 @@ final class PromisePrograms implements Source {
                 return;
             }
             int earlierFailures = worker.result().failures().size();
-            Runner runner = worker.tested().runner();
+            Runner runner = worker.tested().forgetPrefixAndGetRunner();
             Outcome outcome = runner.run(program);
             worker.result().branches().addAll(outcome.trace().branchesSincePause());
             // One program may have several different failures. Each failure gets an outcome and a report of its own.
@@ -84,7 +84,7 @@ final class PromisePrograms implements Source {
                 report(worker, failing);
             }
             if (base != null) {
-                compareTaggedCall(worker, outcome, base.runner());
+                compareTaggedCall(worker, outcome, base.forgetPrefixAndGetRunner());
             }
             // Some calls are invalid on purpose, and the kernel must refuse them. No other part of the search makes
             // such calls, so their error paths are checked for memory leaks here.

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Job;
-import dev.pagetwin.checker.linux.search.JobResult.Schedule;
+import dev.pagetwin.checker.linux.search.JobResult.PassedRace;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.Source;
@@ -67,10 +67,10 @@ final class RaceLeakChecks {
     }
 
     /** Takes the schedules that have passed in one job, and queues leak checks for those that did something new. */
-    void queueChecksFor(List<Schedule> schedules) {
+    void queueChecksFor(List<PassedRace> schedules) {
         learnFromCallsWithoutRace();
         knownCode.or(corpus.codeRunByTransitions());
-        for (Schedule schedule : schedules) {
+        for (PassedRace schedule : schedules) {
             boolean ranNewPartOfPatch = knownSites.addAll(schedule.reach().sites());
             boolean ranNewInstruction = schedule.code().addToAndReportGrowth(knownCode);
             queueLeakCheck(schedule, ranNewPartOfPatch || ranNewInstruction);
@@ -96,7 +96,7 @@ final class RaceLeakChecks {
      * Queues a leak check of a schedule if it deserves one. A schedule with new code goes to the front of the queue,
      * and so do the next few with the same context. A schedule that only has a new context goes to the back.
      */
-    private void queueLeakCheck(Schedule schedule, boolean ranNewCode) {
+    private void queueLeakCheck(PassedRace schedule, boolean ranNewCode) {
         int context = schedule.reach().context();
         boolean hasNewContext =
                 knownContexts.add(new ContextOnGuest(context, schedule.race().cpus()));

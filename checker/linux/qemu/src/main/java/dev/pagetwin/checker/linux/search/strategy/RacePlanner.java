@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.JobResult.Schedule;
+import dev.pagetwin.checker.linux.search.JobResult.PassedRace;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.Dice;
@@ -97,10 +97,10 @@ final class RacePlanner {
     }
 
     /** Groups the schedules of a job by their state and their types of call. */
-    private static Collection<List<Schedule>> groupByRace(JobResult result) {
+    private static Collection<List<PassedRace>> groupByRace(JobResult result) {
         record CallsInState(State state, List<CallType> types) {}
-        Map<CallsInState, List<Schedule>> byRace = new LinkedHashMap<>();
-        for (Schedule schedule : result.schedules()) {
+        Map<CallsInState, List<PassedRace>> byRace = new LinkedHashMap<>();
+        for (PassedRace schedule : result.schedules()) {
             List<CallType> types =
                     schedule.race().calls().stream().map(Call::type).toList();
             byRace.computeIfAbsent(new CallsInState(schedule.from(), types), absent -> new ArrayList<>())

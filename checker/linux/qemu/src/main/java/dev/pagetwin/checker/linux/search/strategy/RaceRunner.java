@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
-import dev.pagetwin.checker.linux.search.JobResult.Schedule;
+import dev.pagetwin.checker.linux.search.JobResult.PassedRace;
 import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.Reach;
@@ -118,6 +118,6 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         Code code = outcome.trace().coverageOfCalls(race.firstCallNumber(), last);
         Reach reach = Reach.of(patch, code, outcome.trace().branchesOfCalls(race.firstCallNumber(), last));
         Code relevant = worker.kernels().hasChangedCode() ? code.within(patch.functions()) : code;
-        worker.result().schedules().add(new Schedule(state, race, reach, relevant, firstProfile.length()));
+        worker.result().schedules().add(new PassedRace(state, race, reach, relevant, firstProfile.length()));
     }
 }

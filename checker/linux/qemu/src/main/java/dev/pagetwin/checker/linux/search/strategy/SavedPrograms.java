@@ -58,8 +58,8 @@ public final class SavedPrograms implements Source {
             // The base is the kernel without the patch.
             MeteredKernel base = worker.base();
             Replayer replayer = new Replayer(
-                    worker.tested().runner(),
-                    base == null ? null : base.runner(),
+                    worker.tested().forgetPrefixAndGetRunner(),
+                    base == null ? null : base.forgetPrefixAndGetRunner(),
                     worker.kernels().features());
             // The runner adds each kernel instruction that runs to this set.
             BitSet executed = replayer.runner().coverage();

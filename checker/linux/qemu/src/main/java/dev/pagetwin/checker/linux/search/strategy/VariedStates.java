@@ -55,7 +55,7 @@ final class VariedStates extends TransitionSource {
     @Override
     List<TransitionPlan> plans() {
         List<TransitionPlan> plans = new ArrayList<>();
-        for (Transition transition : queue.next(TRANSITIONS_PER_JOB)) {
+        for (Transition transition : queue.nextTransitions(TRANSITIONS_PER_JOB)) {
             CallOnPath call =
                     new CallOnPath(transition.move().type(), transition.reach().path());
             TryCounts<Dimension.Value> tries = triedValues.computeIfAbsent(call, absent -> new TryCounts<>());

@@ -12,10 +12,10 @@ class BudgetsTest {
     void stepsBoundAllSearchesTogether() {
         Budgets budgets = new Budgets(new Budget(null, 6000L), EnumSet.allOf(Purpose.class));
         long deleted = budgets.forNewCode(Purpose.DELETED_LINES, 2).steps()
-                + budgets.forKnownCode(Purpose.DELETED_LINES, 2).steps();
+                + budgets.forSearchFromKnownCalls(Purpose.DELETED_LINES, 2).steps();
         assertThat(budgets.forFirstSearch().steps()
                         + deleted
-                        + budgets.forKnownCode(Purpose.LOCKDEP, 1).steps())
+                        + budgets.forSearchFromKnownCalls(Purpose.LOCKDEP, 1).steps())
                 .isEqualTo(6000);
     }
 

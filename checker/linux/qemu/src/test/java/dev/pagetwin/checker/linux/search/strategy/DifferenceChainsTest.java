@@ -81,7 +81,7 @@ class DifferenceChainsTest {
         assertThat(search.comparison().changes()).isEmpty();
         assertThat(search.corpus.differingStates().causes())
                 .singleElement()
-                .satisfies(cause -> assertThat(cause.differing()).containsExactly("+no saved tags", "-saved tags"));
+                .satisfies(cause -> assertThat(cause.differingProperties()).containsExactly("+no saved tags", "-saved tags"));
         assertThat(search.corpus.changesBehaviour()).isTrue();
     }
 
@@ -90,7 +90,7 @@ class DifferenceChainsTest {
         assertThat(differing("frames 100 on setup", "frames 200 on setup")
                         .corpus
                         .differingStates()
-                        .unfollowedCount())
+                        .countStatesWithoutFurtherCall())
                 .isZero();
         assertThat(differing("page-flag 6 on madvise.cold", "")
                         .corpus
@@ -108,7 +108,7 @@ class DifferenceChainsTest {
     @Test
     void aChangedCounterGetsOneTurn() {
         FakeSearch search = follow(differing("count made_up on madvise.cold", ""), FakeSearch.AMPLE);
-        assertThat(search.corpus.differingStates().statistics().followedCount()).isOne();
+        assertThat(search.corpus.differingStates().statistics().countStatesWithFurtherCall()).isOne();
         assertThat(search.corpus.differingStates().statistics().longestChain()).isOne();
     }
 

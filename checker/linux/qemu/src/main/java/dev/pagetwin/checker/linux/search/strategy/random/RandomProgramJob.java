@@ -101,11 +101,11 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
         Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
         Program program = new Program(setup, outcome.program().calls());
         if (base != null && Regression.needsRunOnBase(outcome, /* first= */ 1)) {
-            Outcome unpatched = base.runner().run(program);
+            Outcome unpatched = base.forgetPrefixAndGetRunner().run(program);
             // Other programs ran before this one in the same boot, and may have affected its outcome. So an apparent
             // regression is confirmed by running the program again alone.
             boolean seemsToRegress = Regression.findBetween(unpatched, outcome) != null;
-            Outcome patched = seemsToRegress ? worker.tested().runner().run(program) : outcome;
+            Outcome patched = seemsToRegress ? worker.tested().forgetPrefixAndGetRunner().run(program) : outcome;
             worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
             worker.checkForRegression(patched, unpatched);
         }

@@ -88,7 +88,7 @@ public final class RandomPrograms implements Source {
     private Job randomProgramJob() {
         List<State> firstStates = new ArrayList<>();
         Set<CallType> favouredTypes = new TreeSet<>();
-        for (Transition transition : transitions.next(PROGRAMS_PER_JOB / 2)) {
+        for (Transition transition : transitions.nextTransitions(PROGRAMS_PER_JOB / 2)) {
             // Begin either just before or just after the transition's call, and make more calls of its type.
             firstStates.add(dice.oneIn(2) ? transition.from() : transition.after());
             favouredTypes.add(transition.move().type());

@@ -32,7 +32,7 @@ final class GiganticJobs {
     SlowJob poll() {
         List<Program> programs = new ArrayList<>();
         while (programs.size() < PROGRAMS_PER_JOB) {
-            Transition transition = hugetlbTransitions.poll();
+            Transition transition = hugetlbTransitions.nextTransition();
             if (transition == null) {
                 break;
             }

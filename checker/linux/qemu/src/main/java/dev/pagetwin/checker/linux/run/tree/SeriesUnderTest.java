@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The kernels and their QEMU guests are kept until {@link #close}, so that {@code run --watch} can run tests again
  * quickly. Once the series has been built, later changes of the tree are ignored.
  */
-final class OpenSeries implements OpenKernel {
+final class SeriesUnderTest implements OpenKernel {
     /** A report that has a failure never prints its message for a PASS. */
     private static final String UNUSED_PASS_MESSAGE = "";
 
@@ -48,7 +48,7 @@ final class OpenSeries implements OpenKernel {
      */
     private @Nullable BuiltSeries kernels;
 
-    OpenSeries(LinuxTarget target) {
+    SeriesUnderTest(LinuxTarget target) {
         this.target = target;
     }
 
@@ -60,7 +60,7 @@ final class OpenSeries implements OpenKernel {
      */
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        return run(
+        return prepareAndRun(
                 tests,
                 context,
                 (linuxRun, compiledTests) -> linuxRun.run(compiledTests).resultWithBriefNotes());
@@ -70,7 +70,7 @@ final class OpenSeries implements OpenKernel {
      * Prepares the kernels and the tests, and passes them to a command. Bad input is reported before anything boots.
      * This serves every command but {@link #check}, which has more to do before the build.
      */
-    RunResult run(UserTests userTests, RunContext plainContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
+    RunResult prepareAndRun(UserTests userTests, RunContext plainContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
         RunContext context = OverallProgress.addedTo(plainContext);
         KernelSummary summary = new KernelSummary();
         try {
