@@ -34,7 +34,7 @@ public record KnownOperations(Set<String> names) {
             """.split("\\s+")));
 
     /** Whether the operation is missing from the list. A bulk call needs no translation, and so is never missing. */
-    public boolean isMissing(OpKind kind) {
+    public boolean isUnknown(OpKind kind) {
         return !names.contains(kind.name()) && !Ops.BULK_KINDS.contains(kind);
     }
 

@@ -35,7 +35,7 @@ record RefinementSearch(int states, int depth, boolean exhausted, Map<CallType, 
         return Walk.alphabet(preset).stream()
                 .filter(ops -> !ops.isEmpty())
                 .map(ops -> Ops.kindOf(ops.get(0)))
-                .filter(KnownOperations.LISTED::isMissing)
+                .filter(KnownOperations.LISTED::isUnknown)
                 .toList();
     }
 
@@ -49,7 +49,7 @@ record RefinementSearch(int states, int depth, boolean exhausted, Map<CallType, 
             Preset preset, KnownOperations known, int maxStates, BiFunction<Op, Machine, Outcome> step) {
         List<Op> ops = Walk.alphabet(preset).stream()
                 .flatMap(List::stream)
-                .filter(op -> !known.isMissing(Ops.kindOf(op)))
+                .filter(op -> !known.isUnknown(Ops.kindOf(op)))
                 .toList();
         Map<CallType, Long> calls = new EnumMap<>(CallType.class);
         Refinement boot = Refinement.boot(preset.bounds());

@@ -60,7 +60,7 @@ class RefinementTest {
     @net.jqwik.api.Tag("slow")
     void randomStepsRefineTheOracle(@ForAll("presets") String name, @ForAll long seed) {
         Preset preset = Presets.named(name);
-        Walk walk = new Walk(preset, seed, KnownOperations.LISTED::isMissing);
+        Walk walk = new Walk(preset, seed, KnownOperations.LISTED::isUnknown);
         boolean mayGetStuck = !RefinementSearch.leftOut(preset).isEmpty();
         Refinement state = Refinement.boot(walk.machine().bounds());
         Set<CallType> reached = EnumSet.noneOf(CallType.class);
@@ -119,7 +119,7 @@ class RefinementTest {
     @TestFactory
     Stream<DynamicTest> unknownOperationsAreNotRefined() {
         return Ops.KINDS.stream()
-                .filter(KnownOperations.LISTED::isMissing)
+                .filter(KnownOperations.LISTED::isUnknown)
                 .map(kind -> DynamicTest.dynamicTest(kind.name(), () -> skip(kind)));
     }
 
@@ -147,7 +147,7 @@ class RefinementTest {
     @Test
     void aRandomRunLeavesOutOnlyTheUnknownOperation() {
         Preset preset = Presets.named("tiny-swap");
-        Walk walk = new Walk(preset, 1, KnownOperations.LISTED.without("stg")::isMissing);
+        Walk walk = new Walk(preset, 1, KnownOperations.LISTED.without("stg")::isUnknown);
 
         assertThat(Stream.generate(walk::step)
                         .limit(STEPS)

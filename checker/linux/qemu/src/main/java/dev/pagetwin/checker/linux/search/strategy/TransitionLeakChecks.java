@@ -45,7 +45,7 @@ final class TransitionLeakChecks implements Source {
 
     @Override
     public @Nullable Job next() {
-        if (isLimited && spent * TEST_WORK_PER_LEAK_WORK > planner.spent()) {
+        if (isLimited && spent * TEST_WORK_PER_LEAK_WORK > planner.spentSteps()) {
             return null;
         }
         // All transitions of a job use the same swap device. The first use of a device looks like a leak, and ruling

@@ -71,12 +71,12 @@ final class TransitionPlanner {
         return plannedStateHashes.add(state.toString().hashCode());
     }
 
-    void addSpent(long steps) {
+    void addSpentSteps(long steps) {
         spentSteps += steps;
     }
 
     /** Returns the work of all finished jobs of the sources, in steps. A step is the cost of an average call. */
-    long spent() {
+    long spentSteps() {
         return spentSteps;
     }
 

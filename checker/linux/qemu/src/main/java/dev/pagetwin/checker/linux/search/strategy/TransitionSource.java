@@ -65,7 +65,7 @@ abstract class TransitionSource implements Source {
 
     @Override
     public void learn(Job job, JobResult result) {
-        planner.addSpent(result.steps());
+        planner.addSpentSteps(result.steps());
     }
 
     /** Returns how many calls are possible, summed over the states that this source was the first to test. */

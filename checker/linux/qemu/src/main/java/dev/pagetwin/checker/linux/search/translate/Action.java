@@ -48,8 +48,8 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
             Action singleStep = new Action(i + 1, List.of(op), machine, outcome.machine());
-            if (known.isMissing(Ops.kindOf(op))) {
-                throw singleStep.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
+            if (known.isUnknown(Ops.kindOf(op))) {
+                throw singleStep.cannotBeCaused(KnownOperations.whySkipped(Ops.kindOf(op)));
             }
             singleStep.requireCausable(outcome.result());
             if (hasNothingInProgress(machine)) {
@@ -89,7 +89,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     /** Returns the exception that says why no program can cause this action. */
-    Untranslatable impossible(String reason) {
+    Untranslatable cannotBeCaused(String reason) {
         return new Untranslatable(text() + " cannot be caused: " + reason);
     }
 
@@ -104,7 +104,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         boolean mayFollow = ActionSteps.mayFollow(firstStep(), singleStep.firstStep());
         boolean otherProcess = mm != null && other != null && !mm.equals(other);
         if (!mayFollow || otherProcess) {
-            throw singleStep.impossible("it races with " + text());
+            throw singleStep.cannotBeCaused("it races with " + text());
         }
         List<Op> joined = Stream.concat(ops.stream(), singleStep.ops.stream()).toList();
         return new Action(number, joined, before, singleStep.after);
@@ -129,19 +129,19 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         OpKind kind = Ops.kindOf(firstStep());
         String reason = ActionSteps.whyImpossible(kind);
         if (reason != null) {
-            throw impossible(reason);
+            throw cannotBeCaused(reason);
         }
         if (firstStep() instanceof Raced) {
-            throw impossible("it needs an access of another CPU inside a PTE accessor");
+            throw cannotBeCaused("it needs an access of another CPU inside a PTE accessor");
         }
         // The specification rejects a step whose precondition is false, and no program can cause such a step. A KSM
         // merge is the exception: a program can ask KSM to merge pages that KSM must then refuse.
         if (result instanceof Result.Rejected rejected && !(firstStep() instanceof Ksm.Merge)) {
-            throw impossible(
+            throw cannotBeCaused(
                     "the specification rejects it (" + rejected.reason().text() + ")");
         }
         if (result instanceof Result.Failed || kind.args().stream().anyMatch(this::injectsFailure)) {
-            throw impossible("it needs a failure inside the kernel");
+            throw cannotBeCaused("it needs a failure inside the kernel");
         }
     }
 

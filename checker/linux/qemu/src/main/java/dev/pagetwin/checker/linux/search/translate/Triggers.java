@@ -60,7 +60,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
         boolean provoked = tryProvokeFolioStep(op) || tryProvokeSwapStep(op);
         if (!provoked) {
-            throw action.impossible(NO_CALL);
+            throw action.cannotBeCaused(NO_CALL);
         }
     }
 
@@ -121,7 +121,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     /** Enables THP of this order, stores to the whole folio, and disables THP again. */
     private void provokeLargeFault(MmId mm, Va va, int order) throws Untranslatable {
         if (!mappings().isWritable(mm, va)) {
-            throw action.impossible("only a write allocates a large folio");
+            throw action.cannotBeCaused("only a write allocates a large folio");
         }
         int realOrder = script.realOrder(order);
         script.add(script.callByAnyProcess(CallType.THP).with(Arg.ORDER, realOrder));
@@ -147,7 +147,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             provokeMigration(folio);
         } else if (split.uneven()) {
             // The executor is the program in the virtual machine that makes the script's calls.
-            throw action.impossible("the executor has no non-uniform split");
+            throw action.cannotBeCaused("the executor has no non-uniform split");
         } else {
             int orderOfPieces = split.into();
             // Order 0 means small pages on the real kernel too, so it is not scaled.
@@ -229,7 +229,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     private Range firstRangeOrThrow(List<Range> ranges) throws Untranslatable {
         if (ranges.isEmpty()) {
-            throw action.impossible("no process maps the page");
+            throw action.cannotBeCaused("no process maps the page");
         }
         return ranges.get(0);
     }

@@ -126,7 +126,7 @@ class TranslatorTest {
                 .machine();
         boolean inAction = ActionSteps.continuesAnAction(kind) || hasCalls(kind, mapped);
         boolean impossible = ActionSteps.whyImpossible(kind) != null;
-        if (KnownOperations.LISTED.isMissing(kind)) {
+        if (KnownOperations.LISTED.isUnknown(kind)) {
             assertThat(inAction || impossible)
                     .as("%s has an entry, so it needs its name in KnownOperations", kind)
                     .isFalse();

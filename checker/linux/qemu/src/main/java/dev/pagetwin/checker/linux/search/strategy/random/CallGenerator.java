@@ -22,7 +22,7 @@ import java.util.Set;
  */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
     /**
-     * The arguments that {@link #on} does not draw. The first three are the range, which the caller gives. The others,
+     * The arguments that {@link #drawCallOn} does not draw. The first three are the range, which the caller gives. The others,
      * such as the timing of a race, keep their defaults here.
      */
     private static final Set<Arg> NOT_DRAWN = Set.of(
@@ -49,11 +49,11 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
         boolean isSystemCallOnRange = !type.isMemoryAccess() && type.takes(Arg.LEN);
         boolean usesWholeVma = isSystemCallOnRange && dice.oneIn(undoesEarlierCall ? 2 : 8);
-        return on(type, usesWholeVma ? wholeVma(defaultCallOn(type, range)) : range);
+        return drawCallOn(type, usesWholeVma ? wholeVma(defaultCallOn(type, range)) : range);
     }
 
     /** Draws a call of a type on exactly this range. */
-    Call on(CallType type, Range range) {
+    Call drawCallOn(CallType type, Range range) {
         ArgumentGenerator arguments = new ArgumentGenerator(memory, shape, kernel, dice, ranges());
         Call call = defaultCallOn(type, range);
         for (Arg arg : type.args()) {

@@ -41,7 +41,7 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
         boolean needsVma = call.type().takes(Arg.VA) && call.type() != CallType.MMAP;
         boolean preparesVma = needsVma && !dice.oneIn(8);
         if (preparesVma && !vma.mapped()) {
-            draft.tryAdd(draft.callGenerator().on(CallType.MMAP, call.range()));
+            draft.tryAdd(draft.callGenerator().drawCallOn(CallType.MMAP, call.range()));
             return;
         }
         if (preparesVma && forbids(vma, call.type()) && dice.oneIn(2)) {
@@ -102,7 +102,7 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
         }
         prepareEmptyRange(range, call, mode);
         boolean registered = draft.tryAdd(
-                draft.callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
+                draft.callGenerator().drawCallOn(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         draft.tryAdd(call);
         // A range in write-protect mode stays registered. In the other modes, it is usually unregistered again.
         boolean unregisters = registered && !mode.equals("wp") && !dice.oneIn(3);
