@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.triage;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
@@ -26,37 +27,31 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #judge} asks a series of questions about the base. The result is {@link Known} if the base has the bug,
  * {@link New} if the patch is to blame, and {@link Unconfirmed} if the runs prove neither.
  *
- * <p>Leaks are found by the <i>leak check</i>. It repeats a program many times, and reads the kernel's counters in
- * between. More <i>leak readings</i> therefore mean more repetitions.
+ * <p>Two checks matter here. The <i>leak check</i> repeats a program many times, and reads the kernel's counters in
+ * between, so more <i>leak readings</i> mean more repetitions. Another check watches the rules for page tables and
+ * TLBs. A <i>breach</i> of those rules is treated like a crash.
  */
 final class BaseInquiry {
-    /** The failure with the two kernels. It tells whether another run has shown the same failure. */
+    /** The patched kernel's failure, with the programs that cause it and the two kernels. */
     private final DisputedFailure disputed;
 
-    private final Runner patched;
     private final Runner base;
-    /** The bugs that the base is already known to have, and its features. */
-    private final BaseKnowledge baseBugs;
-    /** Logs each question with its answer, for the report. */
+    private final BaseKnowledge baseKnowledge;
+    /** Runs the variants of the programs, and keeps the report's log of all questions and answers. */
     private final BaseSweeps sweeps;
     /** Asks the questions that need slightly changed copies of the programs. */
     private final VariantInquiry variants;
 
-    /** The failure of the patched kernel, with the programs that cause it. */
+    /** The disputed failure with its whole program. Most questions leave out the calls after the failure. */
     private final Finding finding;
-
-    /** The same finding, with the program cut off after the failing call. */
-    private final Finding trimmed;
 
     BaseInquiry(DisputedFailure disputed, Stop stop) {
         this.disputed = disputed;
-        this.patched = disputed.patched();
         this.base = disputed.base();
-        this.baseBugs = disputed.baseBugs();
+        this.baseKnowledge = disputed.baseBugs();
         this.sweeps = new BaseSweeps(disputed.base(), stop);
         this.variants = new VariantInquiry(disputed, sweeps);
         this.finding = disputed.finding();
-        this.trimmed = disputed.trimmed();
     }
 
     /**
@@ -82,23 +77,28 @@ final class BaseInquiry {
 
     /**
      * Runs the full leak check on the base, if the patched kernel has crashed during its leak check and the base is
-     * known to have such a crash. The base may simply need more repetitions to crash.
+     * known to have such a crash. The base may simply need more repetitions to crash. If the base leaks instead, the
+     * kernels cannot be compared.
      */
     private Optional<Judgement> tryMoreRepetitions() {
-        Failure failure = finding.failure();
-        boolean crashedInLeakCheck =
-                failure.includesCrashOrBreach() && failure.call() == Failure.NO_CALL && disputed.leakReadings() != 0;
-        if (!baseBugs.hasBugCovering(finding) || !crashedInLeakCheck) {
+        if (!baseKnowledge.hasBugCovering(finding) || !crashesOnlyInLeakCheck()) {
             return Optional.empty();
         }
-        Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
-        boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.includesCrashOrBreach();
+        Failure onBase = runUpToFailure(base).failure();
+        boolean crashes = onBase != null && onBase.sameAs(finding.failure()) && onBase.includesCrashOrBreach();
         boolean leaks = onBase != null && onBase.kind() == Failure.Kind.LEAK;
-        sweeps.logWithoutVariants(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
+        log(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
         if (crashes) {
             return Optional.of(disputed.excusePatch(Rule.SAME_ON_BASE));
         }
         return leaks ? unconfirmed(Reason.BASE_FAILS_OTHERWISE) : Optional.empty();
+    }
+
+    private boolean crashesOnlyInLeakCheck() {
+        Failure failure = finding.failure();
+        boolean crashesOutsideCalls = failure.includesCrashOrBreach() && failure.call() == Failure.NO_CALL;
+        boolean needsLeakCheckToShow = disputed.leakReadings() != 0;
+        return crashesOutsideCalls && needsLeakCheckToShow;
     }
 
     /**
@@ -113,19 +113,19 @@ final class BaseInquiry {
      * </ul>
      */
     private Optional<Judgement> lookForOtherFailure() {
-        Failure onBase = baseFailureExceptLeak(trimmed);
+        Failure onBase = baseFailureExceptLeak(disputed.trimmed());
         if (onBase == null) {
-            sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
+            log(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
-        if (baseBugs.baseLacksAFeatureFor(base, finding)) {
+        if (baseKnowledge.baseLacksAFeatureFor(base, finding)) {
             // The base fails only because it does not support one of the calls. That does not excuse the patch.
-            sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
+            log(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
-        sweeps.logWithoutVariants(Question.OTHER_FAILURE, Answer.FAILS);
+        log(Question.OTHER_FAILURE, Answer.FAILS);
         if (onBase.includesCrashOrBreach() || DisputedFailure.accountsFor(onBase, finding.failure())) {
-            baseBugs.noteSeenOnBase(Signature.of(onBase));
+            baseKnowledge.noteSeenOnBase(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
         }
         boolean isFromSameCheck = onBase.source() == finding.failure().source();
@@ -140,15 +140,15 @@ final class BaseInquiry {
         if (!isSlabLeak(finding.failure())) {
             return Optional.empty();
         }
-        List<Failure> withPatch = trimmed.runOn(patched, Runner.LEAK_READINGS).allFailures();
-        for (Failure onBase : trimmed.runOn(base, Runner.LEAK_READINGS).allFailures()) {
+        List<Failure> withPatch = runUpToFailure(disputed.patched()).allFailures();
+        for (Failure onBase : runUpToFailure(base).allFailures()) {
             boolean leaksOnlyOnBase = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
             if (leaksOnlyOnBase && onBase.amount() >= finding.failure().amount()) {
-                sweeps.logWithoutVariants(Question.OTHER_SLAB_CACHE, Answer.FAILS);
+                log(Question.OTHER_SLAB_CACHE, Answer.FAILS);
                 return Optional.of(disputed.excusePatch(Rule.BASE_FAILS_TOO));
             }
         }
-        sweeps.logWithoutVariants(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
+        log(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
         return Optional.empty();
     }
 
@@ -164,11 +164,12 @@ final class BaseInquiry {
      * known bug may show on the base only in those later calls.
      */
     private Optional<Judgement> tryLaterCalls() {
-        if (!baseBugs.hasBugCovering(finding) || trimmed.equals(finding)) {
+        boolean hasLaterCalls = !disputed.trimmed().equals(finding);
+        if (!baseKnowledge.hasBugCovering(finding) || !hasLaterCalls) {
             return Optional.empty();
         }
         boolean failsLater = baseFailureExceptLeak(finding) != null;
-        sweeps.logWithoutVariants(Question.LATER_CALLS, failsLater ? Answer.FAILS : Answer.NOT_SHOWN);
+        log(Question.LATER_CALLS, failsLater ? Answer.FAILS : Answer.NOT_SHOWN);
         return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
     }
 
@@ -179,6 +180,15 @@ final class BaseInquiry {
     private @Nullable Failure baseFailureExceptLeak(Finding programs) {
         Failure failure = programs.runOn(base, Runner.FEW_LEAK_READINGS).failure();
         return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;
+    }
+
+    /** Runs the programs without the calls after the failure, and then the full leak check. */
+    private Outcome runUpToFailure(Runner kernel) {
+        return disputed.trimmed().runOn(kernel, Runner.LEAK_READINGS);
+    }
+
+    private void log(Question question, Answer answer) {
+        sweeps.logWithoutVariants(question, answer);
     }
 
     private Optional<Judgement> unconfirmed(Reason reason) {

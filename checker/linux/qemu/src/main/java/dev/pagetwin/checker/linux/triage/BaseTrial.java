@@ -16,22 +16,24 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
- * Helps a {@link Judge} to decide whether a patch is to blame for a failure. This class does the work that needs the
- * <i>base</i>, the kernel without the patch. It takes a {@link Finding}, which is a failure of the patched kernel with
- * the test programs that cause it. It shrinks the programs, and looks for the failure on the base. Each bug that the
- * base shows is remembered in the {@link BaseKnowledge}.
+ * Looks for a patched kernel's failure on the <i>base</i>, the kernel without the patch, for a {@link Judge}. The
+ * input is a {@link Finding}: the failure, with the test programs that cause it. The judgement is {@link Known} if the
+ * base has the bug too.
  *
- * <p>A judgement is {@link Known} if the base has the bug too. The parameter {@code log} collects what was tried, for
- * the report.
+ * <p>This class shrinks the programs and tries the quick ways to settle the matter. A failure that remains in doubt
+ * gets a slow {@link BaseInquiry} of its own. The parameter {@code log} collects what was tried, for the report.
  */
 final class BaseTrial {
+    /** The number of variants that is logged for a run of the programs as they are. */
+    private static final int NO_VARIANTS = 0;
+
     private final Runner patched;
     private final Runner base;
 
-    /** The features of the patched kernel. */
-    private final Capabilities kernel;
+    private final Capabilities patchedFeatures;
 
     /** The instructions of the patched kernel that come from the patch; empty if they are not known. */
     private final BitSet changedCode;
@@ -49,17 +51,17 @@ final class BaseTrial {
     BaseTrial(
             Runner patched,
             Runner base,
-            Capabilities kernel,
+            Capabilities patchedFeatures,
             BitSet changedCode,
             BaseKnowledge baseBugs,
             TriageProgress progress,
             Stop stop) {
         this.patched = patched;
         this.base = base;
-        this.kernel = kernel;
+        this.patchedFeatures = patchedFeatures;
         this.changedCode = changedCode;
         this.baseBugs = baseBugs;
-        this.shrinker = new ReportingShrinker(patched, kernel, stop, progress);
+        this.shrinker = new ReportingShrinker(patched, patchedFeatures, stop, progress);
         this.progress = progress;
         this.stop = stop;
         this.harmCheck = new BaseHarmCheck(base, baseBugs, stop);
@@ -76,7 +78,7 @@ final class BaseTrial {
     /** Whether the base has the same failure. Logs the result as the answer to {@code question}. */
     boolean failsAlikeAndLog(Finding finding, Question question, List<Attempt> log) {
         boolean fails = finding.failsAlikeOn(base);
-        log.add(new Attempt.OnBase(question, /* variants= */ 0, fails ? Answer.FAILS : Answer.NOT_SHOWN));
+        log.add(new Attempt.OnBase(question, NO_VARIANTS, fails ? Answer.FAILS : Answer.NOT_SHOWN));
         return fails;
     }
 
@@ -86,23 +88,25 @@ final class BaseTrial {
      * @param repeated a failure that has repeated on the patched kernel, and whose programs do not show it on the base
      */
     Judgement shrinkAndInquire(Finding repeated, List<Attempt> log) {
-        Finding shrunk = shrinker.shrink(
-                repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, ReportingShrinker.NONE_LOOKS_KNOWN, log);
-        if (failsAlikeAndLog(shrunk, Question.SHRUNK_PROGRAM, log)) {
-            if (shrunk.failure().source().hasKernelStack() && !runsChangedLines(shrunk)) {
-                // The failure names a kernel function, as a crash does. The shrunk program causes it on both kernels,
-                // and runs no changed line. So the bug is old. The longer program passed on the base only because its
-                // other calls hid the bug there.
-                return excuseAsSameOnBase(shrunk);
-            }
-            // Shrinking has turned the failure into a bug that the base has too. Shrink again, and this time reject
-            // each candidate that fails on the base. That is slower.
-            baseBugs.noteSeenOnBase(shrunk.signature());
-            baseBugs.addExample(shrunk);
-            shrunk = shrinker.shrink(
-                    repeated, candidate -> !candidate.failsAlikeOn(base), ReportingShrinker.NONE_LOOKS_KNOWN, log);
+        Finding shrunk = shrink(repeated, ReportingShrinker.ACCEPT_EVERY_CANDIDATE, log);
+        if (!failsAlikeAndLog(shrunk, Question.SHRUNK_PROGRAM, log)) {
+            return inquire(shrunk, log);
         }
-        return inquire(shrunk, log);
+        boolean namesKernelFunction = shrunk.failure().source().hasKernelStack();
+        if (namesKernelFunction && !runsChangedLines(shrunk)) {
+            // Both kernels fail in the same function, without running a changed line. So the bug is old. The longer
+            // program passed on the base only because its other calls hid the bug there.
+            return excuseAsSameOnBase(shrunk);
+        }
+        // Shrinking has turned the failure into a bug that the base has too. Start again, and this time keep only the
+        // candidates that do not fail on the base. That is slower.
+        rememberBugOfBase(shrunk.signature(), shrunk);
+        Finding failingOnlyWithPatch = shrink(repeated, candidate -> !candidate.failsAlikeOn(base), log);
+        return inquire(failingOnlyWithPatch, log);
+    }
+
+    private Finding shrink(Finding finding, Predicate<Finding> isAcceptable, List<Attempt> log) {
+        return shrinker.shrink(finding, isAcceptable, ReportingShrinker.NONE_LOOKS_KNOWN, log);
     }
 
     /**
@@ -128,7 +132,8 @@ final class BaseTrial {
      * security bug of the base, the {@link #harmCheck} is told.
      */
     private TriageResult runInquiry(Finding finding) {
-        BaseInquiry inquiry = new BaseInquiry(DisputedFailure.of(patched, base, kernel, baseBugs, finding), stop);
+        DisputedFailure disputed = DisputedFailure.of(patched, base, patchedFeatures, baseBugs, finding);
+        BaseInquiry inquiry = new BaseInquiry(disputed, stop);
         TriageResult result = inquiry.judge();
         if (inquiry.timingHarmsBase()) {
             harmCheck.noteHarmfulWhenRetimed(finding);
@@ -150,8 +155,8 @@ final class BaseTrial {
     }
 
     /**
-     * Whether the programs execute any of these instructions. After the programs, the check for leaks reads counters
-     * from the kernel's files. If the failure is a crash in such a read, the instructions of that read count too.
+     * Whether the programs execute any of these instructions. The failure may be a crash in the leak check, while that
+     * reads a file such as {@code /proc/slabinfo}. Then the instructions that read the file count too.
      */
     private static boolean executes(Runner runner, Finding finding, BitSet code) {
         if (runner.coverageOf(finding.programs()).intersects(code)) {
@@ -163,8 +168,13 @@ final class BaseTrial {
 
     /** Records that the base has a failure, and returns the judgement that says so. */
     Known excuseAsSameOnBase(Finding finding) {
-        baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
-        baseBugs.addExample(finding);
+        rememberBugOfBase(Signature.of(finding.failure()), finding);
         return new Known(finding, Rule.SAME_ON_BASE);
+    }
+
+    /** The signature lets us recognise the bug again. The example supplies calls that may trigger it on the base. */
+    private void rememberBugOfBase(Signature signature, Finding example) {
+        baseBugs.noteSeenOnBase(signature);
+        baseBugs.addExample(example);
     }
 }

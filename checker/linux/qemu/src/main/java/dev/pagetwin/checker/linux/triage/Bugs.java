@@ -30,11 +30,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 public final class Bugs {
-    /**
-     * How many new failures with the same title are triaged, if a process has observed a wrong value. Later failures
-     * are only counted. For any other kind of failure, only the first is triaged.
-     */
-    private static final int TRIAGES_PER_WRONG_VALUE = 2;
+    /** Once this many failures with one title have been judged to be new, further ones are only counted. */
+    private static final int ENOUGH_EXAMPLES = 1;
+
+    /** The same limit for failures in which a process has observed a wrong value, such as "lost data". */
+    private static final int ENOUGH_EXAMPLES_OF_WRONG_VALUE = 2;
 
     private final Judge judge;
     private final Listener listener;
@@ -74,12 +74,13 @@ public final class Bugs {
      * @return the bug of the last failure that was added, or null if there is none
      */
     public @Nullable Bug add(List<Program> before, Program program, List<Failure> failures) {
-        Bug bug = null;
+        Bug lastBug = null;
         for (Failure failure : failures) {
-            if (bug == null || bug.isKnown()) {
-                Bug next = add(new Finding(before, program, failure));
-                if (next != null) {
-                    bug = next;
+            Bug bug = add(new Finding(before, program, failure));
+            if (bug != null) {
+                lastBug = bug;
+                if (!bug.isKnown()) {
+                    break;
                 }
             }
             if (failure.includesCrashOrBreach()) {
@@ -88,7 +89,7 @@ public final class Bugs {
                 break;
             }
         }
-        return bug;
+        return lastBug;
     }
 
     /**
@@ -118,7 +119,7 @@ public final class Bugs {
 
     private static boolean hasEnoughExamples(Failure failure, List<Bug> sameTitle) {
         boolean isWrongValue = failure.source() == Failure.Source.OBSERVATION;
-        int wantedExamples = isWrongValue ? TRIAGES_PER_WRONG_VALUE : 1;
+        int wantedExamples = isWrongValue ? ENOUGH_EXAMPLES_OF_WRONG_VALUE : ENOUGH_EXAMPLES;
         return sameTitle.stream().mapToInt(Bug::count).sum() >= wantedExamples;
     }
 
@@ -139,9 +140,7 @@ public final class Bugs {
      * @param sameTitle the new bugs with the failure's title
      */
     private boolean deservesExtraTriage(Finding unshrunk, List<Bug> sameTitle) {
-        // A promise is a guarantee of the kernel's ABI. It has several test programs, and each can show a separate bug.
-        boolean countingCouldHideBug = mayPassAsAccepted(unshrunk, sameTitle) || Promise.isTest(unshrunk.program());
-        if (!countingCouldHideBug) {
+        if (!countingCouldHideBug(unshrunk, sameTitle)) {
             return false;
         }
         boolean fitsExistingBug = sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
@@ -149,13 +148,19 @@ public final class Bugs {
     }
 
     /**
-     * Whether a failure might go unnoticed if it were counted under one of these bugs. That happens if the bug is in
-     * the <i>baseline</i>, a file that lists the bugs which the user accepts.
+     * Whether another bug could go unnoticed if its failure were merely counted under a bug with the same title. The
+     * main danger is the <i>baseline</i>, the file in which the user lists the bugs to tolerate. A failure that is
+     * counted under such a bug is tolerated with it.
      */
-    private boolean mayPassAsAccepted(Finding unshrunk, List<Bug> sameTitle) {
+    private boolean countingCouldHideBug(Finding unshrunk, List<Bug> sameTitle) {
         // A mere difference from the unpatched kernel is likely to be listed in a baseline.
         boolean isDifferenceFromUnpatched = unshrunk.failure().source() == Failure.Source.BASE;
-        return isDifferenceFromUnpatched || sameTitle.stream().allMatch(bug -> judge.isInBaseline(bug.finding()));
+        if (isDifferenceFromUnpatched || sameTitle.stream().allMatch(bug -> judge.isInBaseline(bug.finding()))) {
+            return true;
+        }
+        // A Promise is a rule of the kernel's ABI for MTE, with several test programs. They all fail with the same
+        // title, but each can show a separate bug.
+        return Promise.isTest(unshrunk.program());
     }
 
     /** Counts a judged failure as a case of the first bug that it fits. If it fits no bug, adds a bug for it. */

@@ -90,7 +90,8 @@ final class CallDropper {
 
     /**
      * In a long program, tries to drop all calls of one type together, for each type in turn. The mmaps, the races and
-     * the last step stay.
+     * the last step stay. The types are taken from the end of {@link CallType}, so background work such as compaction
+     * is tried first, and plain loads and stores last.
      */
     void dropWholeCallTypes() {
         List<CallType> types = current.program().calls().stream()
@@ -101,9 +102,9 @@ final class CallDropper {
         for (CallType type : types) {
             List<Step> steps = new ArrayList<>(current.program().steps());
             if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
-                List<Step> stepsBeforeLast = steps.subList(0, steps.size() - 1);
-                // This list is a view, so the steps are also removed from "steps".
-                stepsBeforeLast.removeIf(step -> !step.isRace() && step.first().type() == type);
+                Step last = steps.remove(steps.size() - 1);
+                steps.removeIf(step -> !step.isRace() && step.first().type() == type);
+                steps.add(last);
                 current.trySteps(steps);
             }
         }

@@ -90,10 +90,7 @@ final class CallSimplifier {
                 call -> isReclaim(call) ? call.withType(CallType.PAGEOUT).with(Arg.LEN, allPages) : call);
     }
 
-    /**
-     * Whether a call is a kind of reclaim. The {@link CallTable} names a simpler type for each type of call, and for
-     * all kinds of reclaim that type is {@code RECLAIM}.
-     */
+    /** The {@link CallTable} marks each kind of reclaim by naming plain {@code RECLAIM} as its simpler form. */
     private static boolean isReclaim(Call call) {
         return CallTable.row(call.type()).simpler() == CallType.RECLAIM;
     }
@@ -152,7 +149,8 @@ final class CallSimplifier {
     private static List<Call> simplerVariants(Call call) {
         List<Call> calls = new ArrayList<>();
         for (Arg arg : call.type().args()) {
-            if (call.has(arg) && !WHERE_AND_WHEN.contains(arg)) {
+            boolean differsFromDefault = call.has(arg);
+            if (differsFromDefault && !WHERE_AND_WHEN.contains(arg)) {
                 calls.add(reset(call, arg));
             }
         }
@@ -177,9 +175,9 @@ final class CallSimplifier {
     }
 
     /**
-     * Resets the settings, first all together and then one by one. This also covers any earlier programs, which must
-     * run before the failing program. These few runs are made even when the budget for shrinking is spent. The reason
-     * is that the report should have a short reproducer in C, and one needless setting can make that impossible.
+     * Resets the settings, first all together and then one by one. If the failure needs other programs to run earlier
+     * in the same boot, their settings are reset too. These few runs are made even when the budget for shrinking is
+     * spent, because one needless setting can make a short reproducer in C impossible.
      */
     void resetSettings() {
         List<Arg> settings =

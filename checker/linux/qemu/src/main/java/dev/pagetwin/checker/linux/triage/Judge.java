@@ -32,7 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Shrink the programs with the {@link Shrinker}, and try the base again.
  *   <li>Run variants of the programs on the base, for example with another timing ({@link BaseInquiry}). If none shows
  *       the bug, the failure is new.
- *   <li>For a leak, rule out a <i>bounded cache</i>: a slab cache that grows for many runs and then stops.
+ *   <li>For a leak, rule out a <i>bounded cache</i>: a slab cache that grows throughout the full leak check, but
+ *       stops growing later.
  * </ol>
  *
  * <p>If there is no base, the shrunk failure is only looked up in the <i>baseline</i>, a file that lists known bugs.
@@ -46,7 +47,7 @@ public final class Judge {
     private final Capabilities kernel;
 
     /** Carries out steps 2 to 4, which need the base; null if there is no base. */
-    private final @Nullable BaseTrial baseTrial;
+    private final @Nullable BaseTrial baseJudge;
 
     /** The bugs that the baseline lists, and those that the base has shown. */
     private final BaseKnowledge baseBugs;
@@ -71,16 +72,13 @@ public final class Judge {
             BitSet changedCode,
             List<Signature> baseline,
             Stop stop) {
-        BaseKnowledge knowledge = new BaseKnowledge(baseline);
-        TriageProgress triageProgress = new TriageProgress();
         this.patched = patched;
         this.kernel = kernel;
-        this.baseTrial = base == null
-                ? null
-                : new BaseTrial(patched, base, kernel, changedCode, knowledge, triageProgress, stop);
-        this.baseBugs = knowledge;
+        this.baseBugs = new BaseKnowledge(baseline);
+        this.progress = new TriageProgress();
+        this.baseJudge =
+                base == null ? null : new BaseTrial(patched, base, kernel, changedCode, baseBugs, progress, stop);
         this.boundedCaches = new BoundedCaches(patched, kernel);
-        this.progress = triageProgress;
         this.stop = stop;
     }
 
@@ -118,8 +116,7 @@ public final class Judge {
      * kernels, and must stay private.
      */
     public boolean mayHarmBase(Finding finding) {
-        BaseTrial trial = baseTrial;
-        return trial != null && trial.harmCheck().mayHarm(finding);
+        return baseJudge != null && baseJudge.harmCheck().mayHarm(finding);
     }
 
     /**
@@ -130,18 +127,17 @@ public final class Judge {
         if (boundedCaches.explainsLeak(unshrunk)) {
             return new Known(unshrunk, Rule.BOUNDED_CACHE);
         }
-        BaseTrial trial = baseTrial;
-        if (trial == null) {
+        if (baseJudge == null) {
             return baseBugs.baselineAcceptsTitle(unshrunk.failure()) ? new Known(unshrunk, Rule.BASELINE) : null;
         }
-        boolean baseFailsAlike = unshrunk.withoutEarlierPrograms().failsAlikeOn(trial.base());
-        return baseFailsAlike ? trial.excuseAsSameOnBase(unshrunk) : null;
+        boolean baseFailsAlike = unshrunk.withoutEarlierPrograms().failsAlikeOn(baseJudge.base());
+        return baseFailsAlike ? baseJudge.excuseAsSameOnBase(unshrunk) : null;
     }
 
     /**
-     * Whether a suspected leak is only a cache that was filling. A leak is suspected when a kernel counter grows over a
-     * few runs of a program. Some counters also count cached objects, and so grow for a while on a correct kernel. For
-     * such a counter, this method makes the full leak check, which has more runs, and returns true if it finds no leak.
+     * Whether a suspected leak is a false alarm of the short leak check, which watches the kernel's counters over a few
+     * runs of a program. Some counters also count cached objects, and so grow for a few runs on a correct kernel. For
+     * such a counter, this method makes the full leak check, and returns true if that finds no leak.
      */
     public boolean isOnlyFillingCache(Finding unshrunk) {
         Failure failure = unshrunk.failure();
@@ -160,42 +156,45 @@ public final class Judge {
     /** Like {@link #judge}, but also returns the log of what was tried. */
     TriageResult triage(Finding unshrunk, boolean shrink) {
         List<Attempt> log = new ArrayList<>();
-        Judgement judgement = decide(unshrunk, shrink, log);
-        BaseTrial trial = baseTrial;
-        if (trial != null && !(judgement instanceof Known)) {
+        Judgement judgement = repeatAndJudge(unshrunk, shrink, log);
+        if (baseJudge != null && !(judgement instanceof Known)) {
             // Before the programs are published, check that no other timing makes them show a security bug of the base.
-            trial.harmCheck().checkUntriedTimings(judgement.finding(), log);
+            baseJudge.harmCheck().checkUntriedTimings(judgement.finding(), log);
         }
         return new TriageResult(judgement, log);
     }
 
     /** Carries out the steps in the class comment, and appends each attempt to {@code log}. */
-    private Judgement decide(Finding unshrunk, boolean shrink, List<Attempt> log) {
-        BaseTrial trial = baseTrial;
-        if (unshrunk.failure().countsOnlyIfAbsentFromBase() && trial != null) {
-            // This result is a failure only if the base does better, as with a page that reclaim did not evict. So
-            // even repeating it takes both kernels, and a separate class handles it.
-            return new Regressions(patched, trial.base(), kernel, stop).judge(unshrunk, shrink, log);
+    private Judgement repeatAndJudge(Finding unshrunk, boolean shrink, List<Attempt> log) {
+        if (unshrunk.failure().countsOnlyIfAbsentFromBase() && baseJudge != null) {
+            // An example is a page that reclaim did not evict. Released kernels sometimes do that too, so it is a
+            // failure only if the base does better. Even repeating it takes both kernels, which Regressions does.
+            return new Regressions(patched, baseJudge.base(), kernel, stop).judge(unshrunk, shrink, log);
         }
         Finding repeated = tryToRepeat(unshrunk);
         log.add(new Attempt.Repeat(repeated != null));
         if (repeated == null) {
             return judgeUnrepeatable(unshrunk);
         }
-        Judgement judgement = compareWithKnownBugs(repeated, shrink, log);
+        Judgement judgement = judgeRepeatable(repeated, shrink, log);
         if (judgement instanceof New && boundedCaches.fillsBoundedCache(judgement.finding())) {
-            boundedCaches.remember(repeated);
-            if (!boundedCaches.leaksBeforeShrinking(repeated, judgement.finding())) {
-                return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
-            }
-            // The shrunk program only fills the cache, but the original program really leaks from it. So judge the
-            // original program, without shrinking.
-            judgement = compareWithKnownBugs(repeated, /* shrink= */ false, log);
+            judgement = rejudgeBoundedCache(repeated, judgement.finding(), log);
         }
         // After an interrupt, "new" cannot be trusted: the skipped runs might have shown that the bug is known.
         return judgement instanceof New && stop.shouldStop()
                 ? new Unconfirmed(judgement.finding(), Reason.INTERRUPTED)
                 : judgement;
+    }
+
+    /**
+     * Judges a leak whose shrunk program only fills a bounded cache. That excuses the patch, unless shrinking has
+     * removed a real leak. In that case the original program is judged again, without shrinking.
+     */
+    private Judgement rejudgeBoundedCache(Finding original, Finding shrunk, List<Attempt> log) {
+        boundedCaches.remember(original);
+        return boundedCaches.leaksBeforeShrinking(original, shrunk)
+                ? judgeRepeatable(original, /* shrink= */ false, log)
+                : new Known(shrunk, Rule.BOUNDED_CACHE);
     }
 
     /**
@@ -214,15 +213,13 @@ public final class Judge {
         if (!baseBugs.hasBugCovering(unshrunk)) {
             return new Unconfirmed(unshrunk, Reason.DOES_NOT_REPEAT);
         }
-        return new Known(unshrunk, baseTrial == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE);
+        return new Known(unshrunk, baseJudge == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE);
     }
 
-    /** Judges a failure that repeats: against the base if there is one, and else against the baseline. */
-    private Judgement compareWithKnownBugs(Finding repeated, boolean shrink, List<Attempt> log) {
-        BaseTrial trial = baseTrial;
-        return trial == null
+    private Judgement judgeRepeatable(Finding repeated, boolean shrink, List<Attempt> log) {
+        return baseJudge == null
                 ? judgeAgainstBaseline(repeated, shrink, log)
-                : judgeAgainstBase(trial, repeated, shrink, log);
+                : judgeAgainstBase(baseJudge, repeated, shrink, log);
     }
 
     /** Judges a failure that repeats when there is no base: it is known if the baseline lists it, and else new. */
@@ -235,16 +232,16 @@ public final class Judge {
     }
 
     /** Judges a failure that repeats, by running it on the base before and after shrinking. */
-    private Judgement judgeAgainstBase(BaseTrial trial, Finding repeated, boolean shrink, List<Attempt> log) {
-        if (trial.failsAlikeAndLog(repeated, Question.SAME_PROGRAM, log)) {
-            return trial.excuseAsSameOnBase(repeated);
+    private Judgement judgeAgainstBase(BaseTrial onBase, Finding repeated, boolean shrink, List<Attempt> log) {
+        if (onBase.failsAlikeAndLog(repeated, Question.SAME_PROGRAM, log)) {
+            return onBase.excuseAsSameOnBase(repeated);
         }
         // The failure may be a wrong value that is followed by a crash. If the base has the wrong value but does not
         // crash, only the crash is new. Judge that crash instead.
-        Finding crash = new PatchComparison(patched, trial.base()).findNewCrash(repeated);
+        Finding crash = new PatchComparison(patched, onBase.base()).findNewCrash(repeated);
         if (crash != null) {
-            return decide(crash, shrink, log);
+            return repeatAndJudge(crash, shrink, log);
         }
-        return shrink ? trial.shrinkAndInquire(repeated, log) : trial.inquire(repeated, log);
+        return shrink ? onBase.shrinkAndInquire(repeated, log) : onBase.inquire(repeated, log);
     }
 }

@@ -112,7 +112,7 @@ final class NearbyPrograms {
     /** The calls that are worth adding, the most promising first. The program's own calls lead. */
     private Set<Call> callsToAdd() {
         Set<Call> calls = new LinkedHashSet<>(program.calls());
-        // The "builders" are the calls that change the state of pages.
+        // These calls, which the search uses too, bring a folio into a new state. An example is mprotect to read-only.
         CallTable.builders().forEach(builder -> calls.add(builder.call()));
         // The table has a row for every type of call.
         CallTable.rows().forEach(row -> calls.add(Call.of(row.type())));
@@ -160,7 +160,7 @@ final class NearbyPrograms {
         boolean alreadyUsesNode1 = program.uses(Arg.NODE);
         int endOfProgramsPages = program.setup().get(Arg.PAGES);
         return AddressSpace.callOnRange(call, pages)
-                // The added call does not race.
+                // The added call does not race, so it needs neither of a race's two delays.
                 .with(Arg.RACE, 0)
                 .with(Arg.DELAY, 0)
                 .with(Arg.RESUME, 0)
@@ -170,6 +170,7 @@ final class NearbyPrograms {
                 .with(Arg.TO, endOfProgramsPages)
                 // A migration goes to NUMA node 1, or back to node 0.
                 .with(Arg.NODE, alreadyUsesNode1 ? 0 : 1)
+                // A swapoff turns off the swap device that the program uses.
                 .with(Arg.SWAP, program.setup().get(Arg.SWAP))
                 .with(Arg.DATA, STORED_VALUE)
                 .with(Arg.TAG, STORED_VALUE);

@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -22,14 +24,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A problem is either a <i>failure</i> of the kernel, such as a crash or a leak, or a <i>complaint</i> that the
  * program itself makes, such as a failed KTAP case. Both can depend on timing, which any patch changes. So the program
  * is run several times, each time with another delay after the boot: its <i>start time</i>. The patch is to blame only
- * if the problem repeats with the patch and never shows on the base.
+ * if the problem shows at no start time on the base, and at enough of them with the patch.
  */
 final class ProgramJudge {
-    /**
-     * At how many start times a failure of the kernel must show, to be blamed on the patch. A correct kernel never
-     * fails, so one repetition is enough.
-     */
-    private static final int STARTS_OF_KERNEL_FAILURE = 2;
+    /** A correct kernel never fails. So the first run and one more are enough to blame the patch for a failure. */
+    private static final int RUNS_TO_CONFIRM_FAILURE = 2;
+
+    /** The patch is blamed for a complaint only if the program makes it at every start time. */
+    private static final int RUNS_TO_CONFIRM_COMPLAINT = ProgramJudgement.STARTS;
 
     private final Runs patched;
     /** Null if there is no patch, and so no second kernel. */
@@ -45,26 +47,27 @@ final class ProgramJudge {
 
     static ProgramJudgement judge(Kernel patchedKernel, @Nullable Kernel baseKernel) {
         Execution first = patchedKernel.run(/* start= */ 0, /* checksLeaks= */ true);
-        // A failure in a run that reached its end may have come from the leak check. Only then do later runs need it.
+        // The leak check comes after the program's end. If it has not run or nothing has failed, later runs skip it.
         boolean checksLeaks = first.hasEnded() && !first.failures().isEmpty();
-        Runs patched = new Runs(patchedKernel, checksLeaks, new ArrayList<>(List.of(first)));
-        Runs base = baseKernel == null ? null : new Runs(baseKernel, checksLeaks, new ArrayList<>());
+        Runs patched = new Runs(patchedKernel, checksLeaks);
+        patched.add(first);
+        Runs base = baseKernel == null ? null : new Runs(baseKernel, checksLeaks);
         Execution firstOnBase = base == null ? null : base.at(0);
 
         ProgramJudge judge = new ProgramJudge(patched, base);
         List<Problem> problems = new ArrayList<>(judge.judgeKernelFailures(first));
-        // The reference is the output that tells which test cases should pass: the output on the base if the program
-        // has finished there, and else the first output on the patched kernel.
-        TestOutput reference = TestOutput.of(firstOnBase != null && firstOnBase.hasEnded() ? firstOnBase : first);
-        problems.addAll(judge.judgeComplaints(first, reference));
+        // The base's output tells which test cases should pass. If the program has not finished there, the first run
+        // with the patch has to serve instead.
+        TestOutput expected = TestOutput.of(firstOnBase != null && firstOnBase.hasEnded() ? firstOnBase : first);
+        problems.addAll(judge.judgeComplaints(first, expected));
         return new ProgramJudgement(first, firstOnBase, problems);
     }
 
     private List<Problem> judgeKernelFailures(Execution first) {
         List<Problem> problems = new ArrayList<>();
-        int requiredStarts = base == null ? 1 : STARTS_OF_KERNEL_FAILURE;
+        int requiredRuns = base == null ? 1 : RUNS_TO_CONFIRM_FAILURE;
         for (Failure failure : first.failures()) {
-            Blame blame = blame(run -> hasFailure(run, failure), requiredStarts);
+            Blame blame = blame(run -> hasFailure(run, failure), requiredRuns);
             problems.add(new Problem(failure.title(), failure.text(), failure, blame));
         }
         return problems;
@@ -75,46 +78,45 @@ final class ProgramJudge {
         return run.failures().stream().anyMatch(found -> found.sameAs(failure) && found.amount() >= failure.amount());
     }
 
-    private List<Problem> judgeComplaints(Execution first, TestOutput reference) {
+    private List<Problem> judgeComplaints(Execution first, TestOutput expected) {
         List<Problem> problems = new ArrayList<>();
-        for (Map.Entry<String, String> complaint : complaints(first, reference).entrySet()) {
+        for (Map.Entry<String, String> complaint : complaints(first, expected).entrySet()) {
             String name = complaint.getKey();
-            Blame blame = blame(run -> hasComplaint(run, name, reference), ProgramJudgement.STARTS);
+            Blame blame = blame(run -> hasComplaint(run, name, expected), RUNS_TO_CONFIRM_COMPLAINT);
             problems.add(new Problem(name, complaint.getValue(), /* failure= */ null, blame));
         }
         return problems;
     }
 
-    private boolean hasComplaint(Execution run, String name, TestOutput reference) {
+    private boolean hasComplaint(Execution run, String name, TestOutput expected) {
         return complaintsByRun
-                .computeIfAbsent(run, key -> complaints(run, reference))
+                .computeIfAbsent(run, key -> complaints(run, expected))
                 .containsKey(name);
     }
 
     /** The complaints of a run, as a map from the name of each to its text. */
-    private static Map<String, String> complaints(Execution execution, TestOutput reference) {
-        return execution.hasEnded() ? TestOutput.of(execution).problems(reference) : Map.of();
+    private static Map<String, String> complaints(Execution execution, TestOutput expected) {
+        return execution.hasEnded() ? TestOutput.of(execution).problems(expected) : Map.of();
     }
 
     /**
-     * Decides whether the patch, the base or chance is to blame for a problem.
+     * Decides who is to blame for a problem. Each start time is tried on the base, and then, if the problem has never
+     * shown there, on the patched kernel.
      *
      * @param shows whether a run has the problem
-     * @param requiredStarts at how many start times the patched kernel must have the problem
+     * @param requiredRuns at how many start times the patched kernel must have the problem
      */
-    private Blame blame(Predicate<Execution> shows, int requiredStarts) {
-        // This tries each start time on the base. If the problem never shows there, it tries the patched kernel.
-        Noise.Decision<Integer> decision = Noise.decide(
-                IntStream.range(0, ProgramJudgement.STARTS).boxed(),
-                /* onBase= */ start -> lookOnBase(start, shows),
-                /* onPatched= */ start -> shows.test(patched.at(start)),
-                requiredStarts,
-                Stop.NEVER);
+    private Blame blame(Predicate<Execution> shows, int requiredRuns) {
+        Stream<Integer> startTimes = IntStream.range(0, ProgramJudgement.STARTS).boxed();
+        Function<Integer, Noise.Sighting> showsOnBase = start -> lookOnBase(start, shows);
+        Predicate<Integer> showsWithPatch = start -> shows.test(patched.at(start));
+        Noise.Decision<Integer> decision =
+                Noise.decide(startTimes, showsOnBase, showsWithPatch, requiredRuns, Stop.NEVER);
         return switch (decision.cause()) {
             case PATCH -> Blame.NEW;
             case BASE -> Blame.KNOWN;
-            case CHANCE -> Blame.UNSTEADY;
-            case UNKNOWN -> Blame.UNCOMPARED;
+            case CHANCE -> Blame.UNSTEADY; // It shows too rarely with the patch.
+            case UNKNOWN -> Blame.UNCOMPARED; // A run on the base has not finished.
         };
     }
 
@@ -131,10 +133,23 @@ final class ProgramJudge {
     }
 
     /** The runs of one kernel, by start time. A run is made when it is first asked for, which must be in order. */
-    private record Runs(Kernel kernel, boolean checksLeaks, List<Execution> done) {
+    private static final class Runs {
+        private final Kernel kernel;
+        private final boolean checksLeaks;
+        private final List<Execution> done = new ArrayList<>();
+
+        Runs(Kernel kernel, boolean checksLeaks) {
+            this.kernel = kernel;
+            this.checksLeaks = checksLeaks;
+        }
+
+        void add(Execution run) {
+            done.add(run);
+        }
+
         Execution at(int start) {
             if (start == done.size()) {
-                done.add(kernel.run(start, checksLeaks));
+                add(kernel.run(start, checksLeaks));
             }
             return done.get(start);
         }

@@ -53,7 +53,7 @@ final class SameBugCheck {
      */
     private boolean baseFailsForSameReason(Program nearby) {
         return failsOnBase(nearby)
-                && bothKernelsLeakAlike(nearby)
+                && disputed.patchAddsNoLeak(original.withLastProgram(nearby))
                 && failsOnBaseWithFullLeakCheck(nearby)
                 && baseNeedsSameSteps(nearby);
     }
@@ -62,32 +62,35 @@ final class SameBugCheck {
         return failsOn(base, program);
     }
 
-    /** Whether both kernels leak as much as in the original failure. Always true if that failure is no leak. */
-    private boolean bothKernelsLeakAlike(Program nearby) {
-        return disputed.patchAddsNoLeak(original.withLastProgram(nearby));
-    }
-
     /** Confirms {@link #failsOnBase} with a second run. To save time, the first had a short leak check at most. */
     private boolean failsOnBaseWithFullLeakCheck(Program program) {
         return original.withLastProgram(program).reproduceOn(base) != null;
     }
 
-    /** Leaves out each of the original's steps in turn, to see whether only the patched kernel needs it to fail. */
+    /**
+     * Whether the base needs the same steps to fail as the patched kernel. Suppose that the patched kernel loses tags
+     * only after a fork, and the base loses them with or without the fork. Then these are two bugs.
+     */
     private boolean baseNeedsSameSteps(Program nearby) {
         List<Step> steps = original.program().steps();
-        int neededOnlyWithPatch = 0;
+        int disagreeingSteps = 0;
         for (Step step : steps) {
-            boolean baseFailsWithoutStep = nearby.steps().contains(step) && failsOnBase(without(nearby, step));
-            if (baseFailsWithoutStep && !failsOn(patched, without(original.program(), step))) {
-                neededOnlyWithPatch++;
+            if (baseFailsWithout(step, nearby) && patchedKernelNeeds(step)) {
+                disagreeingSteps++;
             }
         }
-        boolean isCrash = original.failure().source().hasKernelStack();
-        if (isCrash) {
-            // A crash's title names a function, which is strong evidence. So it is enough if most steps agree.
-            return 2 * neededOnlyWithPatch < steps.size();
-        }
-        return neededOnlyWithPatch == 0;
+        int agreeingSteps = steps.size() - disagreeingSteps;
+        // If the title names a kernel function, as that of a crash does, that is strong evidence for the same bug.
+        boolean titleNamesFunction = original.failure().source().hasKernelStack();
+        return titleNamesFunction ? agreeingSteps > disagreeingSteps : disagreeingSteps == 0;
+    }
+
+    private boolean baseFailsWithout(Step step, Program nearby) {
+        return nearby.steps().contains(step) && failsOnBase(without(nearby, step));
+    }
+
+    private boolean patchedKernelNeeds(Step step) {
+        return !failsOn(patched, without(original.program(), step));
     }
 
     /** Returns a program without a step, and without the calls that are undefined once that step is gone. */
@@ -105,12 +108,15 @@ final class SameBugCheck {
 
     /**
      * Whether a nearby program reads wrong data or tags on the base, from the same page as on the patched kernel. A
-     * program with an added call does not count.
+     * program with an added call does not count, since that call may trigger an old bug all by itself.
      *
-     * <p>The titles need not match here, since one bug can get different titles in two programs. For example, a bug
-     * loses a page's tags, which is normally reported as lost tags. But after {@code MADV_FREE} the kernel may discard
-     * the page, and then zero tags are correct. The same bug is now reported as wrong data, since a discarded page
-     * should have lost its data too.
+     * <p>The titles need not match here, since one bug can have two. Take a bug that zeroes a page's tags:
+     *
+     * <ul>
+     *   <li>Normally the title is "lost tags".
+     *   <li>After {@code MADV_FREE}, zero tags mean that the kernel has discarded the page, which it may. But then the
+     *       data should be zero too. So the title is "wrong data".
+     * </ul>
      */
     private boolean baseCorruptsSamePage(Program nearby) {
         boolean hasAddedCall = nearby.calls().size() > original.program().calls().size();

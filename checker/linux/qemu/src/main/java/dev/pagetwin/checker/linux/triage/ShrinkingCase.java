@@ -58,6 +58,11 @@ final class ShrinkingCase {
     /** The smallest failing case so far. */
     private Finding current;
 
+    /**
+     * Begins with the case {@code start}.
+     *
+     * @param looksKnown whether a case looks like a known bug, for which the budget is much smaller
+     */
     ShrinkingCase(
             Runner runner,
             Capabilities kernel,
@@ -95,10 +100,10 @@ final class ShrinkingCase {
      * program also reduces the size.
      */
     int size() {
-        return current.earlier().stream()
-                        .mapToInt(before -> 1 + before.calls().size())
-                        .sum()
-                + program().calls().size();
+        int earlierCalls = current.earlier().stream()
+                .mapToInt(before -> before.calls().size())
+                .sum();
+        return program().calls().size() + earlierCalls + current.earlier().size();
     }
 
     void tryDroppingCallsAfterFailure() {
@@ -214,7 +219,7 @@ final class ShrinkingCase {
      * returns the case with which shrinking began.
      *
      * <p>This second run matters for leaks. To save time, a candidate's first run has only a short leak check, in which
-     * a cache that is still filling looks like a leak. A stall is not run again, since that is slow.
+     * a cache that is still filling looks like a leak. A stall, in which the kernel hangs, is too slow to run again.
      */
     Finding confirmSmallest() {
         boolean isStall = failure().kind() == Failure.Kind.STALL;

@@ -51,10 +51,15 @@ final class VariantInquiry {
 
     /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     Optional<Judgement> tryOtherTimings() {
-        // The budget limits the work that the variants may take. A possible security bug can get a larger budget.
+        // The budget is about the number of calls that the variants may make in all. A possible security bug can get a
+        // larger budget. The stream of variants ends when the budget is spent.
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Retiming.DEFAULT_BUDGET;
         Stream<Finding> variants = Retiming.variants(base, trimmed, budget);
-        Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, this::baseShowsRetimed);
+        Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, variant -> {
+            List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
+            noteSecurityBugsOfBase(failures);
+            return disputed.containsFailure(failures, variant.failure());
+        });
         if (retimed == null) {
             return Optional.empty();
         }
@@ -70,15 +75,9 @@ final class VariantInquiry {
         return timingHarmsBase;
     }
 
-    /**
-     * Whether the base shows the failure in a variant. Also sets {@link #timingHarmsBase} if the run shows any possible
-     * security bug.
-     */
-    private boolean baseShowsRetimed(Finding variant) {
-        List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
+    private void noteSecurityBugsOfBase(List<Failure> failures) {
         timingHarmsBase |=
                 failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
-        return disputed.containsFailure(failures, variant.failure());
     }
 
     /**

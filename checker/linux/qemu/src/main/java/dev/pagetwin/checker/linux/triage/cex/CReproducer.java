@@ -53,15 +53,17 @@ public final class CReproducer {
                 ? List.of()
                 : List.of(ReproducerCheck.ofRecordedFailure(program, failure.call(), wrongValue));
         List<String> leakCounters = failure.source() == Failure.Source.LEAK ? List.of(failure.subject()) : List.of();
+        String whyItMayMissFailure = BlindSpots.ofKernelFailure(cex.finding(), cex.pageSize());
+        boolean failsByEndingEarly = Regression.isEarlyEnd(failure);
         ReproducerTables tables = new ReproducerTables(
                 failure.title(),
                 cex.pageSize(),
                 program,
                 checks,
                 leakCounters,
-                /* blindSpot= */ BlindSpots.ofKernelFailure(cex.finding(), cex.pageSize()),
+                /* blindSpot= */ whyItMayMissFailure,
                 /* expectsProcessDeath= */ failure.kind() == Failure.Kind.PROCESS_DIED,
-                /* mustComplete= */ Regression.isEarlyEnd(failure),
+                /* mustComplete= */ failsByEndingEarly,
                 cex.settings());
 
         List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));

@@ -34,8 +34,8 @@ import java.util.stream.IntStream;
  * may miss a page that wrongly mixes two contents, but never raises a false alarm.
  */
 final class Expectations {
-    /** The list of values for a check about faults. Such a check stores a fault as its ordinal. */
-    private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
+    /** The value that a check sees for an access without a fault. A check stores a fault as its ordinal. */
+    private static final List<Long> SUCCESS = List.of((long) Observation.Fault.NONE.ordinal());
 
     /** Consecutive pages or granules with the same value, which can share one check. */
     private record Group<T>(Span span, T value) {}
@@ -109,10 +109,12 @@ final class Expectations {
     /** Returns checks such as "pages 0 to 3 do not fault" and "page 4 faults". The kind of fault is left open. */
     private List<ReproducerCheck> faultChecks(List<Fault> faults) {
         List<ReproducerCheck> checks = new ArrayList<>();
+        // An access to a single granule names it. For an access to whole pages, this is granule 0.
+        Span granule = Span.of(call.get(Arg.GRANULE));
         for (Group<Fault> pages : groupEqualNeighbours(/* from= */ 0, faults.size(), faults::get)) {
-            Rule rule = pages.value() == Fault.NONE ? Rule.ONE_OF : Rule.NONE_OF;
-            Span granule = Span.of(call.get(Arg.GRANULE));
-            checks.add(new ReproducerCheck(callNumber, ObservedField.FAULT, pages.span(), granule, rule, NO_FAULT));
+            boolean mustSucceed = pages.value() == Fault.NONE;
+            Rule rule = mustSucceed ? Rule.ONE_OF : Rule.NONE_OF;
+            checks.add(new ReproducerCheck(callNumber, ObservedField.FAULT, pages.span(), granule, rule, SUCCESS));
         }
         return checks;
     }
