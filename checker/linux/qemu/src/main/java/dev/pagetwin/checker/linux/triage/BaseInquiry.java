@@ -66,13 +66,13 @@ final class BaseInquiry {
                 .or(variants::tryOtherFrames)
                 .or(variants::tryOtherSettings)
                 .or(this::tryLaterCalls)
-                .orElseGet(() -> new NearbyInquiry(disputed, sweeps, timingHarmsBase()).judge());
+                .orElseGet(() -> new NearbyInquiry(disputed, sweeps, sawSecurityBugOfBase()).judge());
         return new TriageResult(judgement, sweeps.attempts());
     }
 
     /** Whether {@link #judge} has seen a possible security bug of the base while it tried other timings. */
-    boolean timingHarmsBase() {
-        return variants.timingHarmsBase();
+    boolean sawSecurityBugOfBase() {
+        return variants.sawSecurityBugOfBase();
     }
 
     /**
@@ -125,7 +125,7 @@ final class BaseInquiry {
         }
         log(Question.OTHER_FAILURE, Answer.FAILS);
         if (onBase.includesCrashOrBreach() || DisputedFailure.accountsFor(onBase, finding.failure())) {
-            baseKnowledge.noteSeenOnBase(Signature.of(onBase));
+            baseKnowledge.recordBugOfBase(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
         }
         boolean isFromSameCheck = onBase.source() == finding.failure().source();

@@ -64,12 +64,12 @@ final class BaseKnowledge {
     }
 
     /** Records a bug that the judge has seen on the base. */
-    void noteSeenOnBase(Signature signature) {
+    void recordBugOfBase(Signature signature) {
         seenOnBase.add(signature);
     }
 
     /** Records a program with which the base has failed. */
-    void addExample(Finding finding) {
+    void recordExampleProgram(Finding finding) {
         Finding old = examples.get(finding.failure().identity());
         if (old == null
                 || finding.program().calls().size() < old.program().calls().size()) {

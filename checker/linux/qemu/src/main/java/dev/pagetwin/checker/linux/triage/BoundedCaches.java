@@ -60,7 +60,7 @@ final class BoundedCaches {
     }
 
     /** Remembers that the slab cache of this leak has turned out to be bounded. */
-    void remember(Finding leak) {
+    void rememberCacheAsBounded(Finding leak) {
         falseLeaks.add(leak.failure().identity());
     }
 

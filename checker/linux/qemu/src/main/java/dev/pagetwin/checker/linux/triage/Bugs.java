@@ -96,7 +96,7 @@ public final class Bugs {
      * Adds a failure as the search has found it, and returns its bug. Returns null if it was only a cache that filled.
      */
     public @Nullable Bug add(Finding unshrunk) {
-        if (judge.isOnlyFillingCache(unshrunk)) {
+        if (judge.isFalseAlarmOfLeakCheck(unshrunk)) {
             return null;
         }
         Judgement.Known known = judge.judgeIfPlainlyKnown(unshrunk);

@@ -43,7 +43,7 @@ record DisputedFailure(
 
     /** Records that the base has the bug too, and returns the judgement that says so. */
     Judgement excusePatch(Judgement.Rule rule) {
-        baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
+        baseBugs.recordBugOfBase(Signature.of(finding.failure()));
         return new Judgement.Known(finding, rule);
     }
 

@@ -47,7 +47,7 @@ public final class Judge {
     private final Capabilities kernel;
 
     /** Carries out steps 2 to 4, which need the base; null if there is no base. */
-    private final @Nullable BaseTrial baseJudge;
+    private final @Nullable BaseJudge baseJudge;
 
     /** The bugs that the baseline lists, and those that the base has shown. */
     private final BaseKnowledge baseBugs;
@@ -77,7 +77,7 @@ public final class Judge {
         this.baseBugs = new BaseKnowledge(baseline);
         this.progress = new TriageProgress();
         this.baseJudge =
-                base == null ? null : new BaseTrial(patched, base, kernel, changedCode, baseBugs, progress, stop);
+                base == null ? null : new BaseJudge(patched, base, kernel, changedCode, baseBugs, progress, stop);
         this.boundedCaches = new BoundedCaches(patched, kernel);
         this.stop = stop;
     }
@@ -92,7 +92,7 @@ public final class Judge {
      * judge tries more variants on the base.
      */
     public void noteFailureOnBase(Finding finding) {
-        baseBugs.addExample(finding);
+        baseBugs.recordExampleProgram(finding);
     }
 
     /** Returns the base's failures so far, which another judge can take in {@link #learnFromEarlierSearches}. */
@@ -102,8 +102,8 @@ public final class Judge {
 
     /** Notes what the base has shown in earlier searches. */
     public void learnFromEarlierSearches(BaseFailures earlier) {
-        earlier.confirmed().forEach(baseBugs::noteSeenOnBase);
-        earlier.examples().forEach(baseBugs::addExample);
+        earlier.confirmed().forEach(baseBugs::recordBugOfBase);
+        earlier.examples().forEach(baseBugs::recordExampleProgram);
     }
 
     /** Whether the baseline lists a failure. */
@@ -139,7 +139,7 @@ public final class Judge {
      * runs of a program. Some counters also count cached objects, and so grow for a few runs on a correct kernel. For
      * such a counter, this method makes the full leak check, and returns true if that finds no leak.
      */
-    public boolean isOnlyFillingCache(Finding unshrunk) {
+    public boolean isFalseAlarmOfLeakCheck(Finding unshrunk) {
         Failure failure = unshrunk.failure();
         if (failure.kind() != Failure.Kind.LEAK) {
             return false;
@@ -191,7 +191,7 @@ public final class Judge {
      * removed a real leak. In that case the original program is judged again, without shrinking.
      */
     private Judgement rejudgeBoundedCache(Finding original, Finding shrunk, List<Attempt> log) {
-        boundedCaches.remember(original);
+        boundedCaches.rememberCacheAsBounded(original);
         return boundedCaches.leaksBeforeShrinking(original, shrunk)
                 ? judgeRepeatable(original, /* shrink= */ false, log)
                 : new Known(shrunk, Rule.BOUNDED_CACHE);
@@ -232,7 +232,7 @@ public final class Judge {
     }
 
     /** Judges a failure that repeats, by running it on the base before and after shrinking. */
-    private Judgement judgeAgainstBase(BaseTrial onBase, Finding repeated, boolean shrink, List<Attempt> log) {
+    private Judgement judgeAgainstBase(BaseJudge onBase, Finding repeated, boolean shrink, List<Attempt> log) {
         if (onBase.failsAlikeAndLog(repeated, Question.SAME_PROGRAM, log)) {
             return onBase.excuseAsSameOnBase(repeated);
         }

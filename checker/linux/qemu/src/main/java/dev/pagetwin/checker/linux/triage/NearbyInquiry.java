@@ -65,7 +65,7 @@ final class NearbyInquiry {
 
     private boolean baseFailsNearby() {
         Finding failing =
-                sweeps.findWithinBudget(Question.NEARBY_PROGRAMS, budget(), nearbyVariants(), this::baseHasBugIn);
+                sweeps.findFirstEnforcingBudget(Question.NEARBY_PROGRAMS, budget(), nearbyVariants(), this::baseHasBugIn);
         return failing != null;
     }
 
@@ -114,7 +114,7 @@ final class NearbyInquiry {
     }
 
     private boolean baseFailsNearbyWhenRetimed() {
-        Finding failing = sweeps.findWithinBudget(
+        Finding failing = sweeps.findFirstEnforcingBudget(
                 Question.NEARBY_TIMING, BaseSweeps.EXHAUSTIVE_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed);
         return failing != null;
     }

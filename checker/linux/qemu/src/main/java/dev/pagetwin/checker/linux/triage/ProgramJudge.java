@@ -31,7 +31,7 @@ final class ProgramJudge {
     private static final int RUNS_TO_CONFIRM_FAILURE = 2;
 
     /** The patch is blamed for a complaint only if the program makes it at every start time. */
-    private static final int RUNS_TO_CONFIRM_COMPLAINT = ProgramJudgement.STARTS;
+    private static final int RUNS_TO_CONFIRM_COMPLAINT = ProgramJudgement.START_TIMES;
 
     private final Runs patched;
     /** Null if there is no patch, and so no second kernel. */
@@ -107,7 +107,7 @@ final class ProgramJudge {
      * @param requiredRuns at how many start times the patched kernel must have the problem
      */
     private Blame blame(Predicate<Execution> shows, int requiredRuns) {
-        Stream<Integer> startTimes = IntStream.range(0, ProgramJudgement.STARTS).boxed();
+        Stream<Integer> startTimes = IntStream.range(0, ProgramJudgement.START_TIMES).boxed();
         Function<Integer, Noise.Sighting> showsOnBase = start -> lookOnBase(start, shows);
         Predicate<Integer> showsWithPatch = start -> shows.test(patched.at(start));
         Noise.Decision<Integer> decision =

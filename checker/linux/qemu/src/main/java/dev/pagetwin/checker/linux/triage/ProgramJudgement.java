@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record ProgramJudgement(Execution onTested, @Nullable Execution onBase, List<Problem> problems) {
     /** How many start times are tried. To be blamed on the patch, a complaint must show at all of them. */
-    public static final int STARTS = 5;
+    public static final int START_TIMES = 5;
 
     /**
      * Runs the program on one kernel, at start time number {@code start}. If {@code checksLeaks} is set, a leak check

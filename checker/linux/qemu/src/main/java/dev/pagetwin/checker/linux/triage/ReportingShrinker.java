@@ -13,7 +13,7 @@ record ReportingShrinker(Runner patched, Capabilities kernel, Stop stop, TriageP
     static final Predicate<Finding> ACCEPT_EVERY_CANDIDATE = finding -> true;
 
     /** For {@link #shrink}: no program counts as a known bug, so shrinking gets its full budget. */
-    static final Predicate<Finding> NONE_LOOKS_KNOWN = finding -> false;
+    static final Predicate<Finding> NEVER_GIVE_UP_EARLY = finding -> false;
 
     /** Shrinks a finding, and reports the progress. See {@link Shrinker#shrink} for the two predicates. */
     Finding shrink(Finding start, Predicate<Finding> isAcceptable, Predicate<Finding> looksKnown, List<Attempt> log) {

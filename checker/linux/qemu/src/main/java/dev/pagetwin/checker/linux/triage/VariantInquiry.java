@@ -39,7 +39,7 @@ final class VariantInquiry {
     /** The same finding, with the program cut off after the failing call. */
     private final Finding trimmed;
 
-    private boolean timingHarmsBase;
+    private boolean sawSecurityBugOfBase;
 
     VariantInquiry(DisputedFailure disputed, BaseSweeps sweeps) {
         this.disputed = disputed;
@@ -71,12 +71,12 @@ final class VariantInquiry {
     }
 
     /** Whether {@link #tryOtherTimings} has seen a possible security bug of the base. */
-    boolean timingHarmsBase() {
-        return timingHarmsBase;
+    boolean sawSecurityBugOfBase() {
+        return sawSecurityBugOfBase;
     }
 
     private void noteSecurityBugsOfBase(List<Failure> failures) {
-        timingHarmsBase |=
+        sawSecurityBugOfBase |=
                 failures.stream().anyMatch(found -> found.mayBeSecurityBug() && found.kind() != Failure.Kind.LEAK);
     }
 
@@ -102,7 +102,7 @@ final class VariantInquiry {
         }
         // Each disturbance runs another program first, which shifts the time and the free page frames.
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
-        Finding disturbed = sweeps.findWithinBudget(
+        Finding disturbed = sweeps.findFirstEnforcingBudget(
                 Question.OTHER_FRAMES,
                 Retiming.DEFAULT_BUDGET,
                 variants,

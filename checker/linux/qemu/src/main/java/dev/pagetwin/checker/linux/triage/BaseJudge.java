@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * <p>This class shrinks the programs and tries the quick ways to settle the matter. A failure that remains in doubt
  * gets a slow {@link BaseInquiry} of its own. The parameter {@code log} collects what was tried, for the report.
  */
-final class BaseTrial {
+final class BaseJudge {
     /** The number of variants that is logged for a run of the programs as they are. */
     private static final int NO_VARIANTS = 0;
 
@@ -48,7 +48,7 @@ final class BaseTrial {
     /** Caches the result of each {@link BaseInquiry}, since many failures shrink to the same program. */
     private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
-    BaseTrial(
+    BaseJudge(
             Runner patched,
             Runner base,
             Capabilities patchedFeatures,
@@ -106,7 +106,7 @@ final class BaseTrial {
     }
 
     private Finding shrink(Finding finding, Predicate<Finding> isAcceptable, List<Attempt> log) {
-        return shrinker.shrink(finding, isAcceptable, ReportingShrinker.NONE_LOOKS_KNOWN, log);
+        return shrinker.shrink(finding, isAcceptable, ReportingShrinker.NEVER_GIVE_UP_EARLY, log);
     }
 
     /**
@@ -119,7 +119,7 @@ final class BaseTrial {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
         if (baseBugs.hasBugCovering(finding) && !runsChangedLines(finding.withoutCallsAfterFailure())) {
-            baseBugs.noteSeenOnBase(Signature.of(finding.failure()));
+            baseBugs.recordBugOfBase(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
         }
         TriageResult result = inquiries.computeIfAbsent(finding, key -> runInquiry(finding));
@@ -135,7 +135,7 @@ final class BaseTrial {
         DisputedFailure disputed = DisputedFailure.of(patched, base, patchedFeatures, baseBugs, finding);
         BaseInquiry inquiry = new BaseInquiry(disputed, stop);
         TriageResult result = inquiry.judge();
-        if (inquiry.timingHarmsBase()) {
+        if (inquiry.sawSecurityBugOfBase()) {
             harmCheck.noteHarmfulWhenRetimed(finding);
         }
         return result;
@@ -174,7 +174,7 @@ final class BaseTrial {
 
     /** The signature lets us recognise the bug again. The example supplies calls that may trigger it on the base. */
     private void rememberBugOfBase(Signature signature, Finding example) {
-        baseBugs.noteSeenOnBase(signature);
-        baseBugs.addExample(example);
+        baseBugs.recordBugOfBase(signature);
+        baseBugs.recordExampleProgram(example);
     }
 }
