@@ -174,19 +174,22 @@ public final class BuildCache implements Closeable {
     private long sizeOf(Path entry) throws IOException {
         Path sizeFile = entry.resolve(SIZE_FILE);
         if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(sizeFile)) {
-            tryRunLocked(entry, lockedWorkspace -> {
-                // Creating the file changes the directory's modification time, which trim() takes for the time of its
-                // last use. So restore that time.
-                FileTime lastUse = Files.getLastModifiedTime(entry);
-                StateFiles.write(sizeFile, Long.toString(Directories.totalBytes(entry)));
-                Files.setLastModifiedTime(entry, lastUse);
-            });
+            // If another build holds the lock, nothing is stored this time.
+            tryRunLocked(entry, BuildCache::storeSize);
         }
         // Without a size file, measure the entry now. That happens if the entry is not a workspace, or if another build
         // holds the workspace's lock.
         String storedSize = StateFiles.read(sizeFile);
         boolean isNumber = storedSize.matches("\\d{1,18}");
         return isNumber ? Long.parseLong(storedSize) : Directories.totalBytes(entry);
+    }
+
+    private static void storeSize(Path workspace) throws IOException {
+        // Creating the file changes the directory's modification time, which trim() takes for the time of its last use.
+        // So restore that time.
+        FileTime lastUse = Files.getLastModifiedTime(workspace);
+        StateFiles.write(workspace.resolve(SIZE_FILE), Long.toString(Directories.totalBytes(workspace)));
+        Files.setLastModifiedTime(workspace, lastUse);
     }
 
     /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -44,10 +45,8 @@ record BuildRecords(Workspace workspace) {
         List<String> targets = new ArrayList<>();
         for (Path file : Directories.filesBelow(workspace.objects())) {
             if (COMPILER_COMMAND_FILE.matcher(Directories.name(file)).matches()) {
-                String target = workspace
-                        .objects()
-                        .relativize(KbuildTarget.owning(file).file())
-                        .toString();
+                KbuildTarget owner = KbuildTarget.owning(file);
+                String target = workspace.objects().relativize(owner.file()).toString();
                 boolean isLinked =
                         linked.contains(target) || LINKED_APART.matcher(target).find();
                 // A target that is not an object is a generated file, such as a linker script. The archives cannot tell
@@ -64,13 +63,15 @@ record BuildRecords(Workspace workspace) {
      * Returns the compiler's distinct warnings for these targets, in the one-line form of {@link Warning#toCacheLine}.
      */
     List<String> warnings(List<String> targets) throws IOException {
-        Map<String, String> lineByText = new LinkedHashMap<>();
+        // A warning in a header appears for many targets. Keep the first.
+        Map<String, String> cacheLineByWarningText = new LinkedHashMap<>();
         for (String target : targets) {
             String output = StateFiles.read(resolve(target).warningsFile()).replace(workspace.source() + "/", "");
-            Warning.parseAll(target, output)
-                    .forEach(warning -> lineByText.putIfAbsent(warning.text(), warning.toCacheLine()));
+            for (Warning warning : Warning.parseAll(target, output)) {
+                cacheLineByWarningText.putIfAbsent(warning.text(), warning.toCacheLine());
+            }
         }
-        return List.copyOf(lineByText.values());
+        return List.copyOf(cacheLineByWarningText.values());
     }
 
     /**
@@ -78,25 +79,38 @@ record BuildRecords(Workspace workspace) {
      * each top-level directory, such as {@code mm}, until a .cmd file below that directory changes.
      */
     Set<String> inputs(List<String> targets) throws IOException {
+        Collection<List<Path>> groups = commandFilesByTopDirectory(targets).values();
+        // The cache maps the digest of a group of .cmd files to the sources that they list, one on each line.
+        Path cacheFile = workspace.activeSet().file(ObjectSet.State.INPUTS);
+        Map<String, String> oldCache = StateFiles.readMap(cacheFile);
+        Map<String, String> newCache = new HashMap<>();
+        for (List<Path> commandFiles : groups) {
+            String digest = digestOfNamesAndTimes(commandFiles);
+            String sourceLines = oldCache.get(digest);
+            if (sourceLines == null) {
+                sourceLines = String.join("\n", sourcesIn(commandFiles));
+            }
+            newCache.put(digest, sourceLines);
+        }
+        StateFiles.writeMap(cacheFile, newCache);
+        return new TreeSet<>(newCache.values().stream().flatMap(String::lines).toList());
+    }
+
+    private Map<String, List<Path>> commandFilesByTopDirectory(List<String> targets) {
         Map<String, List<Path>> byTopDirectory = new HashMap<>();
         for (String target : targets) {
             byTopDirectory
                     .computeIfAbsent(target.split("/")[0], top -> new ArrayList<>())
                     .add(resolve(target).commandFile());
         }
-        Path cacheFile = workspace.activeSet().file(ObjectSet.State.INPUTS);
-        Map<String, String> cached = StateFiles.readMap(cacheFile);
-        Map<String, String> current = new HashMap<>();
-        for (List<Path> commandFiles : byTopDirectory.values()) {
-            // The key changes if a .cmd file below this directory is added, removed or rewritten.
-            String key = Digest.of(commandFiles.stream()
-                    .map(file -> file + " " + file.toFile().lastModified())
-                    .collect(Collectors.joining()));
-            String cachedInputs = cached.get(key);
-            current.put(key, cachedInputs == null ? String.join("\n", sourcesIn(commandFiles)) : cachedInputs);
-        }
-        StateFiles.writeMap(cacheFile, current);
-        return new TreeSet<>(current.values().stream().flatMap(String::lines).toList());
+        return byTopDirectory;
+    }
+
+    /** Returns a digest that changes if one of these files is added, removed or rewritten. */
+    private static String digestOfNamesAndTimes(List<Path> files) {
+        return Digest.of(files.stream()
+                .map(file -> file + " " + file.toFile().lastModified())
+                .collect(Collectors.joining()));
     }
 
     private KbuildTarget resolve(String target) {

@@ -27,7 +27,8 @@ import java.util.Set;
  *       machine, and older versions of pagetwin wrote none.
  * </ul>
  *
- * <p>A <em>target</em> is a file that make produces. The last step of its recipe writes its {@code .cmd} file.
+ * <p>A <em>target</em> is a file that make produces. The last step of its recipe writes its {@code .cmd} file. The
+ * workspace keeps the targets of several builds; its <em>active set</em> is the one in make's output directory.
  */
 record BuildRecovery(Workspace workspace) {
     /**
@@ -62,8 +63,8 @@ record BuildRecovery(Workspace workspace) {
             untrusted.addAll(unfinishedTargets(files));
         }
         if (!untrusted.isEmpty()) {
-            // The next build must not take the shortcut of rerunning only a few recorded sub-makes. Make it walk all
-            // Makefiles, so that it rebuilds the deleted targets.
+            // A build may take a shortcut: it replays the make commands that an earlier build recorded for a few
+            // directories. That could miss the deleted targets, so make the next build walk all Makefiles.
             workspace.activeSet().markBuildIncomplete();
             workspace.cache().discard(workspace.recordedSubMakes());
             for (KbuildTarget target : untrusted) {
@@ -101,17 +102,19 @@ record BuildRecovery(Workspace workspace) {
         if (target.isObject() || file.endsWith("vmlinux")) {
             return !ElfFile.isComplete(file);
         }
-        // If the build completed, a later step has read each remaining file successfully, so the file is intact. The
-        // exception is the Image, the final product, which no step reads.
+        // A later step of a completed build has read the file, so it is intact. But no step reads the final Image.
         if (buildCompleted && !file.endsWith(Make.IMAGE)) {
             return false;
         }
-        // A target that is newer than its .cmd file is unfinished. But some generated .c, .h and .a files have no .cmd
-        // file, so we also treat an empty file as damaged. The \w excludes names that start with a dot: those files are
-        // timestamps, and always empty.
-        boolean mustNotBeEmpty =
-                file.endsWith(Make.IMAGE) || Directories.name(file).matches("\\w.*\\.[ach]");
-        return target.isNewerThanCommandFile() || (mustNotBeEmpty && Files.size(file) == 0);
+        // Some generated files have no .cmd file to compare with. We can only see whether they are empty.
+        return target.isNewerThanCommandFile() || (mustNotBeEmpty(file) && Files.size(file) == 0);
+    }
+
+    /**
+     * Whether a file is the Image, or a .a, .c or .h file. Names with a leading dot are timestamps, which are empty.
+     */
+    private static boolean mustNotBeEmpty(Path file) {
+        return file.endsWith(Make.IMAGE) || Directories.name(file).matches("\\w.*\\.[ach]");
     }
 
     /** Returns the targets that were written after the marker, without the objects whose recipes have finished. */

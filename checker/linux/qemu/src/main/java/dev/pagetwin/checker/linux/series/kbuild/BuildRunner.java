@@ -45,6 +45,12 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
             + "trap : TERM; " // survive that signal, to wait for the command
             + "\"$@\" </dev/null 3<&-"; // run the command, without the pipe
 
+    /** The name ({@code $0}) of the supervisor, which {@code bash -c} expects before the script's arguments. */
+    private static final String SUPERVISOR_NAME = "kbuild";
+
+    /** Takes the place of the exit status while a program is still running. */
+    private static final int NO_FAILURE_YET = 0;
+
     private static final int POLLS_PER_REPORT = 10;
 
     /** Runs a program that writes to make's output directory, and shows the text {@code phase} as the progress. */
@@ -115,7 +121,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         try {
             for (int poll = 0; process.isAlive(); poll++) {
                 if (poll % POLLS_PER_REPORT == 0) {
-                    watcher.accept(readLog(/* status= */ 0));
+                    watcher.accept(readLog(NO_FAILURE_YET));
                 }
                 progress.checkStop();
                 BuildProgress.pause();
@@ -162,14 +168,20 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
     }
 
-    /** Returns the command line for a program. It nests as: sandbox, environment, supervisor, writer lock, program. */
+    /**
+     * Returns the command line for a program. It nests as: sandbox, environment, supervisor, writer lock, program.
+     *
+     * @param environment variables as {@code NAME=value}. The sandbox accepts them before a command, as a shell does
+     */
     private List<String> sandboxedCommand(List<String> environment, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(environment);
-        // These variables are read by our wrappers for the compiler and for make.
+        // Tell our compiler wrapper where to keep precompiled headers.
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
+        // Tell our make wrapper where to record the steps of the build, which are kbuild's recursive makes.
         command.add("PAGETWIN_STEPS=" + workspace.recordedSubMakes());
+        // Tell the compiler wrapper which files the series changes. Those get no precompiled header.
         command.add("PAGETWIN_CHANGED=" + String.join(" ", filesWithoutPch));
-        command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
+        command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, SUPERVISOR_NAME));
         // flock must come after the supervisor, which would otherwise close the lock's file descriptor.
         command.addAll(workspace.writerLock().commandPrefix());
         command.addAll(program);

@@ -27,17 +27,17 @@ record Configurator(Make make, ConfigRequest request) {
      * Writes .config, and returns the notes for the user.
      *
      * @param files the digest of each source file, by path
-     * @param added the options that the patch series adds to Kconfig. They are switched on if possible, unless the
+     * @param newOptions the options that the patch series adds to Kconfig. They are switched on if possible, unless the
      *     user's fragment sets them
      * @throws BadInput if a required option, or an option in the user's fragment, did not take effect
      */
-    List<String> configure(Map<String, String> files, List<String> added) throws IOException {
-        List<String> notSetByUser = added.stream()
+    List<String> configure(Map<String, String> files, List<String> newOptions) throws IOException {
+        List<String> newOptionsToEnable = newOptions.stream()
                 .filter(option -> !request.isSetByFragment(option))
                 .toList();
-        Map<String, String> result = runKconfig(digestsOfRules(files), notSetByUser);
+        Map<String, String> result = runKconfig(digestsOfRules(files), newOptionsToEnable);
         requireRequestedValues(result);
-        return notes(result, added);
+        return notes(result, newOptions);
     }
 
     /**
@@ -66,10 +66,10 @@ record Configurator(Make make, ConfigRequest request) {
      * the rules, the request and .config are still the same, the run is skipped.
      *
      * @param rules the result of {@link #digestsOfRules}
-     * @param extra options to switch on besides those of the request
+     * @param newOptionsToEnable options to switch on besides those of the request
      */
-    private Map<String, String> runKconfig(String rules, Collection<String> extra) throws IOException {
-        String text = request.text(extra);
+    private Map<String, String> runKconfig(String rules, Collection<String> newOptionsToEnable) throws IOException {
+        String text = request.text(newOptionsToEnable);
         Path stamp = make.workspace().activeSet().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(digestOfRun(rules, text))) {
             // A full config is completed with olddefconfig. A fragment is applied on top of allnoconfig.
@@ -83,7 +83,9 @@ record Configurator(Make make, ConfigRequest request) {
 
     /** Returns a digest of Kconfig's inputs, and of .config as it is now. */
     private String digestOfRun(String rules, String requestText) throws IOException {
-        return Digest.of(make.tools().prefix() + rules, requestText, StateFiles.read(configFile()));
+        // Kconfig probes the compiler, which kbuild's CROSS_COMPILE selects.
+        String crossCompile = make.tools().prefix();
+        return Digest.of(crossCompile + rules, requestText, StateFiles.read(configFile()));
     }
 
     /**
@@ -125,10 +127,10 @@ record Configurator(Make make, ConfigRequest request) {
         return isOn(result, option) ? "Kconfig forces it on" : "check its name and dependencies";
     }
 
-    private List<String> notes(Map<String, String> result, List<String> added) throws IOException {
+    private List<String> notes(Map<String, String> result, List<String> newOptions) throws IOException {
         List<String> notes = new ArrayList<>();
-        addIfAny(notes, "new options switched on", added.stream().filter(option -> isOn(result, option)));
-        addIfAny(notes, "new options that stayed off", added.stream().filter(option -> !isOn(result, option)));
+        addIfAny(notes, "new options switched on", newOptions.stream().filter(option -> isOn(result, option)));
+        addIfAny(notes, "new options that stayed off", newOptions.stream().filter(option -> !isOn(result, option)));
         List<String> overridden = overriddenUserOptions(result);
         addIfAny(notes, "built in on top of --config", overridden.stream().filter(option -> isOn(result, option)));
         addIfAny(

@@ -3,10 +3,8 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.HeaderEdit;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
-import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,7 +13,11 @@ import java.util.regex.Pattern;
 
 /**
  * Chooses the files that {@link MiddlePatchCheck} compiles after a patch in the middle of a series: the files that the
- * patch may have broken. The <em>patched kernel</em>, which has the whole series, is known to build.
+ * patch may have broken. The <em>final kernel</em>, which has the whole series, is known to build.
+ *
+ * <p>Suppose that patch 1 renames a function in a header, and only patch 2 updates the caller in {@code mm/rmap.c}.
+ * Then patch 1 breaks a file that it does not change. But since the final kernel builds, a later patch must repair that
+ * file. So we need only look at the files that this patch or a later one changes.
  *
  * <p>A version of the tree is given as an {@link Overlay}: the files in which it differs from the user's tree.
  */
@@ -26,121 +28,116 @@ final class FilesToCheck {
     /** The C file through which a header is tested if no C file includes it directly. It reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
-    private final KernelJobs jobs;
+    private final KernelJobs versions;
 
-    /** For each name of an included file, one of the kernel's C files that includes it. */
+    /**
+     * For each included file, one of the kernel's C files that includes it. We do not know the compiler's search path,
+     * so {@code #include "internal.h"} in {@code mm/rmap.c} is entered twice: as written, and as {@code mm/internal.h}.
+     */
     private final Map<String, String> includerByFile;
 
-    /** Reads all C files of the patched kernel, which is slow. */
-    FilesToCheck(KernelJobs jobs, Build patched) throws IOException {
-        this.jobs = jobs;
-        this.includerByFile = findIncluders(jobs, patched);
+    /** Reads all C files of the final kernel, which is slow. */
+    FilesToCheck(KernelJobs versions, Build finalKernel) throws IOException {
+        this.versions = versions;
+        this.includerByFile = findIncluders(versions, finalKernel);
+    }
+
+    /** Returns the C and assembly files to compile after the patch at an index. */
+    Set<String> after(int patchIndex) throws IOException {
+        Overlay beforePatch = patchIndex == 0 ? versions.series().base() : treeAfter(patchIndex - 1);
+        Overlay afterPatch = treeAfter(patchIndex);
+        Set<String> edited = versions.changedFiles(beforePatch, afterPatch);
+        Set<String> suspects = new TreeSet<>(edited);
+        for (String path : edited) {
+            boolean isHeaderOrBuildFile = !KernelJobs.isCOrAssembly(path);
+            if (isHeaderOrBuildFile) {
+                suspects.addAll(otherFilesAtRisk(path, beforePatch, afterPatch));
+            }
+        }
+        return sourcesThatTest(suspects);
     }
 
     /**
-     * Returns the files to compile after the patch at an index:
-     *
-     * <ul>
-     *   <li>the files that this patch changes;
-     *   <li>if it changes a header or a build file, also the files that later patches change, as far as it may break
-     *       them.
-     * </ul>
-     *
-     * <p>No other file can be broken. The whole series builds, so if this patch breaks a file, a later patch must
-     * repair it.
-     *
-     * <p>A header cannot be compiled by itself, so the result has a C file that includes it instead. The same goes for
-     * a C file that another C file includes.
+     * Returns the files that a patch's edit of a header or build file may break, among those that later patches change.
      */
-    Set<String> after(int patchIndex) throws IOException {
-        Series series = jobs.series();
-        Overlay version = series.patches().get(patchIndex).after();
-        Overlay previous = patchIndex == 0
-                ? series.base()
-                : series.patches().get(patchIndex - 1).after();
-        Set<String> paths = jobs.changedFiles(previous, version);
-        for (String path : List.copyOf(paths)) {
-            if (!KernelJobs.isCOrAssembly(path)) {
-                paths.addAll(laterFilesAffected(path, previous, version));
+    private Set<String> otherFilesAtRisk(String edited, Overlay beforePatch, Overlay afterPatch) throws IOException {
+        Set<String> changedLater = changedByLaterPatches(afterPatch);
+        // An edit of a build file may break any file.
+        if (!edited.endsWith(".h")) {
+            return changedLater;
+        }
+        HeaderEdit edit = HeaderEdit.of(edited, text(versions, beforePatch, edited), text(versions, afterPatch, edited));
+        Set<String> atRisk = new TreeSet<>();
+        for (String path : changedLater) {
+            if (edit.mayBreak(text(versions, afterPatch, path))) {
+                atRisk.add(path);
             }
         }
+        return atRisk;
+    }
+
+    /**
+     * Returns what to compile in order to test these files. A header is tested through a C file that includes it, and
+     * so is a C file that another C file includes. Build files are dropped.
+     */
+    private Set<String> sourcesThatTest(Set<String> paths) {
         Set<String> sources = new TreeSet<>();
         for (String path : paths) {
             if (path.endsWith(".h")) {
                 // include/linux/mm.h is included as linux/mm.h.
                 String includedName = path.replaceFirst(".*include/", "");
                 sources.add(includerByFile.getOrDefault(includedName, CENTRAL_FILE));
-            } else if (KernelJobs.isCOrAssembly(path)) {
-                // A C file that another C file includes is not compiled by itself.
-                sources.add(path.endsWith(".c") ? includerByFile.getOrDefault(path, path) : path);
+            } else if (path.endsWith(".c")) {
+                sources.add(includerByFile.getOrDefault(path, path));
+            } else if (path.endsWith(".S")) {
+                sources.add(path);
             }
         }
         return sources;
     }
 
     /**
-     * Returns the files that later patches change, and that one patch's edit of a header or build file may break.
-     *
-     * @param edited the path of the header or build file
-     * @param previous the tree before that patch
-     * @param version the tree after that patch
-     */
-    private Set<String> laterFilesAffected(String edited, Overlay previous, Overlay version) throws IOException {
-        Set<String> later = jobs.changedFiles(version, jobs.series().patched());
-        // An edit of a build file may break any file.
-        if (!edited.endsWith(".h")) {
-            return later;
-        }
-        HeaderEdit edit = HeaderEdit.of(edited, text(jobs, previous, edited), text(jobs, version, edited));
-        Set<String> mayBeBroken = new TreeSet<>();
-        for (String path : later) {
-            if (edit.mayBreak(text(jobs, version, path))) {
-                mayBeBroken.add(path);
-            }
-        }
-        return mayBeBroken;
-    }
-
-    /**
-     * Whether the build of the patched kernel has already tested these files as they are after the patch at an index.
+     * Whether compiling these files after the patch at an index would only repeat what the final kernel's build did.
      * That is so if later patches change neither these files nor anything that they may depend on.
      */
     boolean areCompiledInPatchedKernel(int patchIndex, Set<String> sources) throws IOException {
-        Series series = jobs.series();
-        Set<String> changedLater =
-                jobs.changedFiles(series.patches().get(patchIndex).after(), series.patched());
-        for (String path : changedLater) {
-            // Nothing else depends on a C file that no file includes, and that is not part of a tool that the build
-            // runs.
-            boolean affectsOnlyItself = KernelJobs.isOnlyKernelCode(path) && !includerByFile.containsKey(path);
-            if (!affectsOnlyItself || sources.contains(path)) {
-                return false;
-            }
-        }
-        return true;
+        return changedByLaterPatches(treeAfter(patchIndex)).stream()
+                .noneMatch(path -> sources.contains(path) || mayAffectOtherFiles(path));
     }
 
-    /**
-     * Maps each file that the kernel's C files include to one C file that includes it. Each {@code #include} gives two
-     * keys. For {@code #include "internal.h"} in {@code mm/rmap.c}, they are {@code internal.h} and {@code
-     * mm/internal.h}.
-     */
-    private static Map<String, String> findIncluders(KernelJobs jobs, Build patched) throws IOException {
+    /** False only for a C file that no file includes, and that is not part of a tool that the build runs. */
+    private boolean mayAffectOtherFiles(String path) {
+        return !KernelJobs.isOnlyKernelCode(path) || includerByFile.containsKey(path);
+    }
+
+    private Overlay treeAfter(int patchIndex) {
+        return versions.series().patches().get(patchIndex).after();
+    }
+
+    private Set<String> changedByLaterPatches(Overlay afterPatch) throws IOException {
+        Overlay finalTree = versions.series().patched();
+        return versions.changedFiles(afterPatch, finalTree);
+    }
+
+    /** Computes {@link #includerByFile}. */
+    private static Map<String, String> findIncluders(KernelJobs versions, Build finalKernel) throws IOException {
+        Overlay finalTree = versions.series().patched();
         Map<String, String> includerByFile = new HashMap<>();
-        for (String path : new TreeSet<>(patched.inputs())) {
+        for (String path : new TreeSet<>(finalKernel.inputs())) {
             if (path.endsWith(".c")) {
-                Matcher include = INCLUDE.matcher(text(jobs, jobs.series().patched(), path));
+                String directory = path.substring(0, path.lastIndexOf('/') + 1);
+                Matcher include = INCLUDE.matcher(text(versions, finalTree, path));
                 while (include.find()) {
                     String name = String.valueOf(include.group(1));
                     includerByFile.put(name, path);
-                    includerByFile.put(path.substring(0, path.lastIndexOf('/') + 1) + name, path);
+                    includerByFile.put(directory + name, path);
                 }
             }
         }
         return includerByFile;
     }
 
-    private static String text(KernelJobs jobs, Overlay version, String path) throws IOException {
-        return VersionFiles.read(jobs.tree(), version, path).text();
+    private static String text(KernelJobs versions, Overlay version, String path) throws IOException {
+        return VersionFiles.read(versions.tree(), version, path).text();
     }
 }

@@ -21,14 +21,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds the object files that a change to headers does not affect, so that {@link HeaderObjects} can reuse them without
- * compiling. It compares the preprocessed source of each C file before and after the change:
+ * compiling. An object is reusable if the declarations that its C file really uses are the same before and after the
+ * change. Any step that finds a reason against reuse throws {@link MustCompile}, and we record that reason.
+ *
+ * <p>To save time, a preprocessed C file is compared in two parts:
  *
  * <ol>
- *   <li>Most C files start with the same precompiled {@link CommonHeaders}. These exist in a few <em>variants</em>, one
- *       for each set of compiler flags. Each variant is compared only once.
- *   <li>The rest of a C file, its <em>own code</em>, is preprocessed again only if the change may alter it.
- *   <li>The file's object is reusable if the declarations that it really uses are the same. Otherwise {@link
- *       TranslationUnit} throws {@link MustCompile}, with the reason.
+ *   <li>The {@link CommonHeaders}, with which most C files start. These exist in a few <em>variants</em>, one for each
+ *       set of compiler flags. Each variant is compared only once.
+ *   <li>The rest of the file, its <em>own code</em>. It is preprocessed again only if the change may alter it.
  * </ol>
  *
  * <p>A changed declaration can give a new error or warning even if no object uses it. To notice that, a few {@link
@@ -39,16 +40,20 @@ final class HeaderComparison {
      * One variant of the common headers, before and after the change.
      *
      * @param macros the macros that differ before and after the change
-     * @param fingerprints needed only to choose the sample files
+     * @param fingerprints hashes of the declarations, by which {@link SampleFiles} sees which of them have changed
      */
     private record CommonHeadersChange(
-            TranslationUnit before, TranslationUnit after, ChangedMacros macros, CommonFingerprints fingerprints) {}
+            @Nullable TranslationUnit before,
+            @Nullable TranslationUnit after,
+            @Nullable ChangedMacros macros,
+            @Nullable CommonFingerprints fingerprints) {}
 
-    /** Holds the preprocessor's output before the change. */
-    private final Preprocessor base;
-    /** Runs the preprocessor on the sources after the change. */
-    private final Preprocessor patched;
+    /** For the files that do not start with the common headers. Only this instance has null components. */
+    private static final CommonHeadersChange NO_COMMON_HEADERS = new CommonHeadersChange(null, null, null, null);
 
+    private final Preprocessor oldPreprocessor;
+    private final Preprocessor newPreprocessor;
+    private final Make make;
     private final ChangedHeaders headers;
     private final Preprocessed.Parser parser;
 
@@ -60,12 +65,15 @@ final class HeaderComparison {
     private final SampleFiles samples = new SampleFiles();
 
     /**
-     * Prepares the comparison. {@code base} must already have preprocessed the old sources. The changed headers must
-     * have been copied into the source tree that {@code patched} reads.
+     * Prepares the comparison.
+     *
+     * @param oldPreprocessor has already run on the sources before the change, and holds its output
+     * @param newPreprocessor reads a source tree into which the changed headers have been copied
      */
-    HeaderComparison(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
-        this.base = base;
-        this.patched = patched;
+    HeaderComparison(Preprocessor oldPreprocessor, Preprocessor newPreprocessor, ChangedHeaders headers) {
+        this.oldPreprocessor = oldPreprocessor;
+        this.newPreprocessor = newPreprocessor;
+        this.make = newPreprocessor.make();
         this.headers = headers;
         parser = new Preprocessed.Parser(headers::treePath);
     }
@@ -75,20 +83,20 @@ final class HeaderComparison {
      * header, the line numbers in these contents are already corrected.
      */
     Map<String, byte[]> findReusable(List<CompileCommand> commands) throws IOException {
-        patched.runOnCommonHeaders(commands);
-        for (CommonHeaders common : Preprocessor.variants(commands)) {
+        newPreprocessor.runOnCommonHeaders(commands);
+        for (CommonHeaders variant : Preprocessor.variants(commands)) {
             List<CompileCommand> users = commands.stream()
-                    .filter(command -> Objects.equals(common, command.common()))
+                    .filter(command -> Objects.equals(variant, command.common()))
                     .toList();
             try {
-                compareAll(users, compareCommonHeaders(common));
+                compareFiles(users, compareCommonHeaders(variant));
             } catch (MustCompile e) {
                 users.forEach(command -> recordMustCompile(command, e));
             }
         }
         List<CompileCommand> withoutCommonHeaders =
                 commands.stream().filter(command -> command.common() == null).toList();
-        compareAll(withoutCommonHeaders, /* commonChange= */ null);
+        compareFiles(withoutCommonHeaders, NO_COMMON_HEADERS);
         compileSamples();
         return reusableObjects;
     }
@@ -100,38 +108,37 @@ final class HeaderComparison {
                 .toList();
     }
 
-    /** Records why a file's object must be compiled. */
-    private void recordMustCompile(CompileCommand command, MustCompile cause) {
-        reasons.put(command.object(), String.valueOf(cause.getMessage()));
-    }
-
     /**
      * Compares one variant of the common headers.
      *
      * @throws MustCompile if the change affects every file that uses this variant
      */
-    private CommonHeadersChange compareCommonHeaders(CommonHeaders common) throws MustCompile {
-        PreprocessorOutput old = base.read(common);
+    private CommonHeadersChange compareCommonHeaders(CommonHeaders variant) throws MustCompile {
+        PreprocessorOutput old = oldPreprocessor.read(variant);
         Preprocessed oldCode = parse(old);
-        Preprocessed newCode = parseChanged(old, patched.read(common));
+        Preprocessed newCode = parseChanged(old, newPreprocessor.read(variant));
+        // No code comes before the common headers, so they have no prefix.
         TranslationUnit before = TranslationUnit.of(/* prefix= */ null, oldCode);
         TranslationUnit after = TranslationUnit.of(/* prefix= */ null, newCode);
         after.requireOnlyMovedSince(before, headers);
-        ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
+        ChangedMacros macros = new ChangedMacros(oldPreprocessor.macros(variant), newPreprocessor.macros(variant));
         return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
 
-    /** Compares files that share a variant of the common headers, or that use none if {@code commonChange} is null. */
-    private void compareAll(List<CompileCommand> commands, @Nullable CommonHeadersChange commonChange)
-            throws IOException {
+    /** Decides for each of these files, which start with the same headers, whether its object is reusable. */
+    private void compareFiles(List<CompileCommand> commands, CommonHeadersChange common) throws IOException {
         List<CompileCommand> outdated = commands.stream()
-                .filter(command -> mayOwnCodeDiffer(command, commonChange))
+                .filter(command -> mayOwnCodeDiffer(command, common))
                 .toList();
-        patched.runOnSources(outdated);
+        newPreprocessor.runOnSources(outdated);
         for (CompileCommand command : commands) {
-            patched.make().progress().reportPhase("finding the users of the changed headers");
+            make.progress().reportPhase("finding the users of the changed headers");
             try {
-                recordReusable(command, commonChange, outdated.contains(command));
+                PreprocessorOutput old = oldPreprocessor.read(command);
+                Preprocessed oldCode = parse(old);
+                Preprocessed newCode =
+                        outdated.contains(command) ? parseChanged(old, newPreprocessor.read(command)) : oldCode;
+                reuseIfUnaffected(command, common, oldCode, newCode);
             } catch (MustCompile e) {
                 recordMustCompile(command, e);
             }
@@ -139,46 +146,47 @@ final class HeaderComparison {
     }
 
     /** Whether a file's own code, the part after the common headers, may now give another preprocessor output. */
-    private boolean mayOwnCodeDiffer(CompileCommand command, @Nullable CommonHeadersChange commonChange) {
-        if (commonChange == null) {
+    private boolean mayOwnCodeDiffer(CompileCommand command, CommonHeadersChange common) {
+        ChangedMacros changedMacros = common.macros;
+        if (changedMacros == null) {
+            // Without common headers, the whole file is its own code.
             return true;
         }
         try {
-            return commonChange.macros.mayAffect(base.read(command).code(), headers);
+            return changedMacros.mayAffect(oldPreprocessor.read(command).code(), headers);
         } catch (MustCompile e) {
-            // The old output is unusable. recordReusable() will fail in the same way, and the reason is recorded then.
+            // The old output is unusable. compareFiles() will fail in the same way, and record the reason.
             return true;
         }
     }
 
     /**
-     * Records a file's object as reusable, and offers the file as a sample.
+     * Compares a file before and after the change, given its own code, and records its object as reusable.
      *
-     * @param wasPreprocessedAgain false if the change cannot alter the file's own code, so that the old output is used
      * @throws MustCompile if the change affects the object
      */
-    private void recordReusable(
-            CompileCommand command, @Nullable CommonHeadersChange commonChange, boolean wasPreprocessedAgain)
+    private void reuseIfUnaffected(
+            CompileCommand command, CommonHeadersChange common, Preprocessed oldCode, Preprocessed newCode)
             throws MustCompile {
-        PreprocessorOutput old = base.read(command);
-        Preprocessed oldCode = parse(old);
-        Preprocessed newCode = wasPreprocessedAgain ? parseChanged(old, patched.read(command)) : oldCode;
-        TranslationUnit before = TranslationUnit.of(commonChange == null ? null : commonChange.before, oldCode);
-        TranslationUnit after = TranslationUnit.of(commonChange == null ? null : commonChange.after, newCode);
-        byte[] object =
-                Directories.readBytes(patched.make().workspace().objects().resolve(command.object()));
+        TranslationUnit before = TranslationUnit.of(common.before, oldCode);
+        TranslationUnit after = TranslationUnit.of(common.after, newCode);
+        byte[] object = Directories.readBytes(make.workspace().objects().resolve(command.object()));
         MovedLines movedLines = after.requireOnlyMovedSince(before, headers);
         byte[] withNewLineNumbers = movedLines.applyTo(object);
         reusableObjects.put(command.object(), withNewLineNumbers);
 
-        Set<Long> newFingerprints =
-                SampleFiles.newFingerprints(commonChange == null ? null : commonChange.fingerprints, oldCode, newCode);
-        samples.offer(command.diagnosticsCommand(), after.changedHeadersRead(headers), newFingerprints);
+        // The file becomes a sample if it has a changed declaration or header that no earlier sample has.
+        Set<Long> changedDeclarations = SampleFiles.newFingerprints(common.fingerprints, oldCode, newCode);
+        samples.offer(command.diagnosticsCommand(), after.changedHeadersRead(headers), changedDeclarations);
+    }
+
+    private void recordMustCompile(CompileCommand command, MustCompile cause) {
+        reasons.put(command.object(), String.valueOf(cause.getMessage()));
     }
 
     /** Compiles the sample files. If they give an error or a warning, no object is reusable after all. */
     private void compileSamples() throws IOException {
-        MakeOutput output = patched.make().runInParallel(samples.commands(), "checking the changed headers");
+        MakeOutput output = make.runInParallel(samples.commands(), "checking the changed headers");
         if (output.status() != 0 || SampleFiles.hasWarning(output.text())) {
             reusableObjects.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
             reusableObjects.clear();

@@ -24,12 +24,13 @@ import java.util.regex.Pattern;
 
 /**
  * Speeds up the kernel build for a patch series that changes headers. kbuild would recompile every file that includes
- * such a header, although most of them do not use the changed part. This class prepares an {@link ObjectSet}, a
- * directory of object files, in which the unaffected objects look up to date. The build then starts from that set.
+ * such a header, although most of them do not use the changed part. This class prepares the <em>header set</em>: an
+ * {@link ObjectSet}, a directory of object files, in which the unaffected objects look up to date. The build then
+ * starts from that set.
  *
  * <ol>
  *   <li>It copies the objects of the <em>base</em>, the tree without the series.
- *   <li>It preprocesses the files that read a changed header, with the old headers and with the new ones.
+ *   <li>It preprocesses the files that include a changed header, with the old headers and with the new ones.
  *   <li>{@link HeaderComparison} compares the two, and returns the objects whose code and data stay the same.
  *   <li>Those objects are written back, with their line numbers corrected for the new headers. They are then newer than
  *       the headers, so kbuild leaves them alone. kbuild still compiles everything else that is out of date.
@@ -38,14 +39,14 @@ import java.util.regex.Pattern;
  * <p>The set is kept for later runs with the same base and the same headers. It is marked as valid only at the very
  * end, so a killed run leaves nothing to repair.
  */
-record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace workspace) {
+record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs versions, Workspace workspace) {
     /**
      * Matches the files that cannot alter the config: C, header and assembly files outside {@code scripts/}, the
      * Makefiles of ordinary subdirectories, and MAINTAINERS.
      *
-     * <p>Objects are reused only if all changed files match. kbuild lists the config options that an object depends on
-     * in its .cmd file. A reused object keeps its old list, which lacks any option that only the new headers test. So
-     * if such an option changed, make would fail to recompile the object.
+     * <p>Objects are reused only if the config cannot change. Suppose that a new header tests {@code CONFIG_X}, and the
+     * series also switches that option on. A reused object keeps its old .cmd file, which does not list {@code
+     * CONFIG_X} as a dependency. So make would fail to recompile it.
      */
     private static final Pattern CANNOT_ALTER_CONFIG =
             Pattern.compile("(?!scripts/).*\\.[chS]|(?!arch/|scripts/).+/Makefile|MAINTAINERS");
@@ -57,16 +58,19 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
      */
     private static final Pattern UNSUPPORTED_CONFIG = Pattern.compile("CONFIG_(CC_IS_CLANG|KALLSYMS_ALL)=y");
 
+    /** The preprocessor's output for the new headers is deleted after one use, so its cache needs no key. */
+    private static final String NO_CACHE_KEY = "";
+
     /**
-     * Returns the set from which to build a patched tree, or empty if no object can be reused.
+     * Returns the header set from which to build a patched tree, or empty if no object can be reused.
      *
-     * @param base the base's objects, which must be up to date
+     * @param baseSet the base's objects, which must be up to date
      * @param version the tree after one of the patches
      */
-    Optional<ObjectSet> prepare(ObjectSet base, Overlay version) throws IOException {
+    Optional<ObjectSet> prepare(ObjectSet baseSet, Overlay version) throws IOException {
         Map<String, Overlay.Entry> headers = new TreeMap<>();
-        for (String path : jobs.changedFiles(version)) {
-            Overlay.Entry entry = VersionFiles.read(jobs.tree(), version, path);
+        for (String path : versions.changedFiles(version)) {
+            Overlay.Entry entry = VersionFiles.read(versions.tree(), version, path);
             if (!CANNOT_ALTER_CONFIG.matcher(path).matches() || isSymlinkBeforeOrAfter(path, entry)) {
                 return Optional.empty();
             }
@@ -77,18 +81,20 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
         if (headers.isEmpty()) {
             return Optional.empty();
         }
-        ObjectSet prepared = workspace.sets().headers();
-        // An earlier run may have prepared the set already, for the same base and the same headers.
-        String baseAndHeaders = Digest.of(base.lastBuiltKey(), headers.toString());
-        if (!prepared.get(State.HEADERS).equals(baseAndHeaders)) {
-            workspace.activateCopy(base, prepared);
+        ObjectSet headerSet = workspace.sets().headers();
+        // The set remembers a digest of the base and the headers for which it was last prepared.
+        String baseAndHeaders = Digest.of(baseSet.lastBuiltKey(), headers.toString());
+        boolean isAlreadyPrepared = headerSet.get(State.HEADERS).equals(baseAndHeaders);
+        if (!isAlreadyPrepared) {
+            // Fill the header set with the base's objects, and move it into make's output directory.
+            workspace.activateCopy(baseSet, headerSet);
             if (isConfigSupported()) {
-                markUnaffectedObjects(headers);
+                refreshUnaffectedObjects(headers);
             }
-            prepared.set(State.HEADERS, baseAndHeaders);
+            headerSet.set(State.HEADERS, baseAndHeaders);
         }
-        boolean reusesNoObject = prepared.get(State.REUSED).isEmpty();
-        return reusesNoObject ? Optional.empty() : Optional.of(prepared);
+        String reusedObjects = headerSet.get(State.REUSED);
+        return reusedObjects.isEmpty() ? Optional.empty() : Optional.of(headerSet);
     }
 
     private boolean isConfigSupported() throws IOException {
@@ -100,47 +106,48 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
     }
 
     private Overlay.Entry readFromBase(String path) throws IOException {
-        return VersionFiles.read(jobs.tree(), jobs.series().base(), path);
+        return VersionFiles.read(versions.tree(), versions.series().base(), path);
     }
 
     /**
-     * Marks the objects that the changed headers do not affect as up to date. The copy of the base's objects must be in
-     * make's output directory.
+     * Makes the objects that the changed headers do not affect look up to date. The header set must be in make's output
+     * directory.
      *
      * @param headers the new contents of each changed header, by path
      */
-    private void markUnaffectedObjects(Map<String, Overlay.Entry> headers) throws IOException {
+    private void refreshUnaffectedObjects(Map<String, Overlay.Entry> headers) throws IOException {
         // Put the base's sources and config into the workspace, and preprocess with the old headers.
         KernelJobs.KernelJob baseJob = seriesWorkspace.baseJob();
         Make make = seriesWorkspace
                 .configure(baseJob, /* filesWithoutPch= */ Set.of())
                 .make();
-        Preprocessor basePreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
-        List<CompileCommand> readers = preprocessReaders(basePreprocessor, headers.keySet());
+        Preprocessor oldPreprocessor = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
+        List<CompileCommand> includers = preprocessIncluders(oldPreprocessor, headers.keySet());
 
         // Swap in the new headers, preprocess again, and compare.
         copyIntoSources(headers, make.progress());
         ChangedHeaders changed = withOldTexts(headers);
-        ObjectSet prepared = workspace.activeSet();
-        Preprocessor patchedPreprocessor =
-                new Preprocessor(make, prepared.directory().resolve("preprocessed"), /* versionKey= */ "");
-        HeaderComparison comparison = new HeaderComparison(basePreprocessor, patchedPreprocessor, changed);
-        Map<String, byte[]> reusable = comparison.findReusable(readers);
-        Directories.delete(patchedPreprocessor.directory());
+        ObjectSet headerSet = workspace.activeSet();
+        Preprocessor newPreprocessor =
+                new Preprocessor(make, headerSet.directory().resolve("preprocessed"), NO_CACHE_KEY);
+        HeaderComparison comparison = new HeaderComparison(oldPreprocessor, newPreprocessor, changed);
+        Map<String, byte[]> reusable = comparison.findReusable(includers);
+        Directories.delete(newPreprocessor.directory());
 
         // Write the unaffected objects back, which also makes them newer than the headers.
         for (Map.Entry<String, byte[]> object : reusable.entrySet()) {
             Files.write(workspace.objects().resolve(object.getKey()), object.getValue());
         }
-        prepared.set(State.REUSED, String.join("\n", reusable.keySet()));
-        prepared.set(State.REASONS, String.join("\n", comparison.reasonsToCompile()));
+        // Record in the set which objects were reused, and why each of the others must be compiled.
+        headerSet.set(State.REUSED, String.join("\n", reusable.keySet()));
+        headerSet.set(State.REASONS, String.join("\n", comparison.reasonsToCompile()));
     }
 
     /** Replaces these headers in the workspace's sources. All other sources stay as they are in the base. */
     private void copyIntoSources(Map<String, Overlay.Entry> headers, BuildProgress progress) throws IOException {
-        Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
+        Overlay withHeaders = new Overlay(new TreeMap<>(versions.series().base().files()));
         withHeaders.files().putAll(headers);
-        Snapshot sources = jobs.disk().withOverlay(withHeaders);
+        Snapshot sources = versions.disk().withOverlay(withHeaders);
         new SourceCopy(workspace, progress).sync(sources, /* filesWithoutPch= */ Set.of());
     }
 
@@ -157,16 +164,18 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
     }
 
     /**
-     * Preprocesses the base's C files that may read one of these headers, and returns their compile commands. We take a
-     * file for a reader if its .cmd file mentions the header's file name, such as {@code /mm.h}, in any directory.
+     * Preprocesses the base's C files that may include one of these headers, and returns their compile commands. A file
+     * counts if its .cmd file mentions the header's file name, such as {@code /mm.h}, in any directory.
      */
-    private List<CompileCommand> preprocessReaders(Preprocessor base, Set<String> headers) throws IOException {
+    private List<CompileCommand> preprocessIncluders(Preprocessor preprocessor, Set<String> headers)
+            throws IOException {
         List<String> fileNames = headers.stream()
                 .map(path -> "/" + Directories.name(Path.of(path)))
                 .toList();
         List<CompileCommand> allCommands = new ArrayList<>();
-        List<CompileCommand> readers = new ArrayList<>();
-        Set<String> objects = new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()));
+        List<CompileCommand> includers = new ArrayList<>();
+        Set<String> objects =
+                new TreeSet<>(new BuildRecords(workspace).targets(preprocessor.make().tools()));
         for (String object : objects) {
             String commandFileText =
                     StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
@@ -174,15 +183,15 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs jobs, Workspace
             if (command.isPresent()) {
                 allCommands.add(command.get());
                 if (fileNames.stream().anyMatch(commandFileText::contains)) {
-                    readers.add(command.get());
+                    includers.add(command.get());
                 }
             }
         }
         // The preprocessor caches its outputs. Delete the outputs of commands that the build no longer has.
-        base.keepOnly(allCommands);
-        base.runOnCommonHeaders(readers);
-        base.runOnSources(readers);
-        return readers;
+        preprocessor.keepOnly(allCommands);
+        preprocessor.runOnCommonHeaders(includers);
+        preprocessor.runOnSources(includers);
+        return includers;
     }
 
     /**

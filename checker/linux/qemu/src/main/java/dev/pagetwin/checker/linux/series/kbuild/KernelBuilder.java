@@ -39,7 +39,7 @@ public final class KernelBuilder implements AutoCloseable {
     private final Toolchain tools;
     private final BuildProgress progress;
     private final long cacheLimit = BuildCache.parseLimit(Subprocess.getenv(BuildCache.LIMIT_VARIABLE));
-    /** The cached result of {@link #builds}, for the series of the last call; null before the first call. */
+    /** The cached result of {@link #buildsFor}, for the series of the last call; null before the first call. */
     private @Nullable SeriesBuilds lastSeriesBuilds;
 
     /**
@@ -76,11 +76,7 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build fails because the host is short of resources
      */
     public void compileChanged(Series series) {
-        translatingErrors(() -> {
-            new EarlyCompile(series, builds(series).seriesWorkspace()).compileChanged();
-            // A Task must return something. The value is not used.
-            return series;
-        });
+        runTranslatingErrors(() -> new EarlyCompile(series, buildsFor(series).seriesWorkspace()).compileChanged());
     }
 
     /**
@@ -91,7 +87,7 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build was stopped, or failed for a reason that is not in the sources
      */
     public Build build(Series series, Overlay version) {
-        return translatingErrors(() -> builds(series).build(version));
+        return translatingErrors(() -> buildsFor(series).build(version));
     }
 
     /**
@@ -102,7 +98,7 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the debug information would change the kernel's code
      */
     public DebugInfo debugInfo(Series series, List<Path> paths) {
-        return translatingErrors(() -> builds(series).debugInfo(paths));
+        return translatingErrors(() -> buildsFor(series).debugInfo(paths));
     }
 
     /**
@@ -112,7 +108,7 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public List<Warning> newWarnings(Series series, Build base, Build patched) {
-        return translatingErrors(() -> new NewWarnings(builds(series).seriesWorkspace(), cache).find(base, patched));
+        return translatingErrors(() -> new NewWarnings(buildsFor(series).seriesWorkspace(), cache).find(base, patched));
     }
 
     /**
@@ -124,7 +120,7 @@ public final class KernelBuilder implements AutoCloseable {
      */
     public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
         return translatingErrors(() -> {
-            SeriesWorkspace workspace = builds(series).seriesWorkspace();
+            SeriesWorkspace workspace = buildsFor(series).seriesWorkspace();
             return new MiddlePatchCheck(workspace, workspace.jobs(), cache).middlePatches(base, patched);
         });
     }
@@ -132,7 +128,7 @@ public final class KernelBuilder implements AutoCloseable {
     /**
      * Returns the object that builds a series' kernels. Creating it reads the whole tree, so the last one is reused.
      */
-    private SeriesBuilds builds(Series series) throws IOException {
+    private SeriesBuilds buildsFor(Series series) throws IOException {
         SeriesBuilds builds = lastSeriesBuilds;
         if (builds == null || !builds.series().equals(series)) {
             builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
@@ -145,6 +141,20 @@ public final class KernelBuilder implements AutoCloseable {
     private interface Task<T> {
         /** @throws IOException if the tree or the build directory cannot be accessed */
         T run() throws IOException;
+    }
+
+    @FunctionalInterface
+    private interface Action {
+        /** @throws IOException if the tree or the build directory cannot be accessed */
+        void run() throws IOException;
+    }
+
+    /** Like {@link #translatingErrors}, for work that has no result. */
+    private void runTranslatingErrors(Action action) {
+        translatingErrors(() -> {
+            action.run();
+            return Optional.empty();
+        });
     }
 
     /** Runs a task, and turns each failure into one of the exceptions that the public methods document. */

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -58,23 +59,17 @@ final class KernelCompiler {
     int compile(KernelJob job) throws IOException {
         try {
             boolean lastBuildCompleted = workspace.activeSet().hasCompleteBuild();
-            SeriesWorkspace.ConfiguredVersion version = seriesWorkspace.configure(job, job.changedCFiles());
-            Set<String> edited = version.edited();
-            boolean isRelinkEnough = lastBuildCompleted && version.hasSameBuildRules() && canRelink(edited);
-            int compiled = isRelinkEnough ? version.make().relink(edited) : buildImage(job, version.make());
+            SeriesWorkspace.ConfiguredVersion configured = seriesWorkspace.configure(job, job.changedCFiles());
+            Make make = configured.make();
+            Set<String> editedSinceLastMake = configured.edited();
+            boolean isRelinkEnough =
+                    lastBuildCompleted && configured.hasSameBuildRules() && canRelink(editedSinceLastMake);
+            int compiled = isRelinkEnough ? make.relink(editedSinceLastMake) : buildImage(job, make);
             workspace.activeSet().set(State.BUILT, job.key());
-            // An intact kernel in the cache is not replaced, as another run may be booting it.
-            if (!CachedKernel.isIntact(seriesWorkspace.kernelDirectory(job))) {
-                workspace
-                        .cache()
-                        .publish(
-                                seriesWorkspace.kernelDirectory(job),
-                                directory -> CachedKernel.store(
-                                        directory, version.make(), tools, job.name(), version.notes()));
-            }
+            storeInCache(job, make, configured.notes());
             return compiled;
         } catch (CompileError e) {
-            if (job == seriesWorkspace.baseJob()) {
+            if (isBase(job)) {
                 errorInBase = e;
                 progress.announce("without the series, " + e.lines().get(0));
             }
@@ -82,31 +77,47 @@ final class KernelCompiler {
         }
     }
 
+    private boolean isBase(KernelJob job) {
+        // The base has only one job object.
+        return job == seriesWorkspace.baseJob();
+    }
+
+    private void storeInCache(KernelJob job, Make make, List<String> configNotes) throws IOException {
+        Path entry = seriesWorkspace.kernelDirectory(job);
+        // An intact kernel in the cache is not replaced, as another run may be booting it.
+        if (!CachedKernel.isIntact(entry)) {
+            workspace
+                    .cache()
+                    .publish(entry, directory -> CachedKernel.store(directory, make, tools, job.name(), configNotes));
+        }
+    }
+
     /**
-     * Whether a relink can replace a whole make. Each edited file must be a C file of one of two kinds:
-     *
-     * <ul>
-     *   <li>It is compiled into the kernel, and is not part of any program that the build itself runs.
-     *   <li>It is unused: the config leaves it out, and no other file includes it.
-     * </ul>
+     * Whether a relink can replace a whole make. Only a few files may have been edited, and each must be either an
+     * ordinary C file of the kernel, or unused.
      */
     private boolean canRelink(Set<String> edited) throws IOException {
         if (edited.size() > FEW_FILES) {
             return false;
         }
-        // Remove the files of the first kind. The rest must be of the second kind.
-        Set<String> mustBeUnused = new TreeSet<>(edited);
-        mustBeUnused.removeIf(path -> KernelJobs.isOnlyKernelCode(path) && hasObject(path));
-        if (mustBeUnused.isEmpty()) {
-            return true;
-        }
-        if (!mustBeUnused.stream().allMatch(this::isLeftOutByConfig)) {
+        Set<String> others = new TreeSet<>(edited);
+        others.removeIf(this::isOrdinaryCFile);
+        return others.isEmpty() || areUnused(others);
+    }
+
+    /** Whether a C file is compiled into the kernel, and is not part of any program that the build itself runs. */
+    private boolean isOrdinaryCFile(String path) {
+        return KernelJobs.isOnlyKernelCode(path) && hasObject(path);
+    }
+
+    /** Whether all these files are C files that the config leaves out, and that no other file includes. */
+    private boolean areUnused(Set<String> paths) throws IOException {
+        if (!paths.stream().allMatch(this::isLeftOutByConfig)) {
             return false;
         }
-        // A C file without an object of its own may still be included by another file. So look for it among the files
-        // that the compiler has read for the last kernel.
         BuildRecords records = new BuildRecords(workspace);
-        return Collections.disjoint(mustBeUnused, records.inputs(records.targets(tools)));
+        Set<String> readByCompiler = records.inputs(records.targets(tools));
+        return Collections.disjoint(paths, readByCompiler);
     }
 
     /** Whether a path is a C file of the kernel from which no object was compiled. */
@@ -120,21 +131,19 @@ final class KernelCompiler {
      * headers affect only a few objects.
      */
     private int buildImage(KernelJob job, Make make) throws IOException {
-        List<String> objectsToCompile = objectsAffectedByHeaders();
-        if (objectsToCompile.isEmpty() || objectsToCompile.size() > FEW_FILES) {
-            return make.buildImage(likelyBrokenFiles(job));
-        }
-        return make.buildImageInOnePass(objectsToCompile);
+        List<String> affected = objectsAffectedByHeaders();
+        boolean areFewKnownToBeAffected = !affected.isEmpty() && affected.size() <= FEW_FILES;
+        return areFewKnownToBeAffected ? make.buildImageInOnePass(affected) : make.buildImage(likelyBrokenFiles(job));
     }
 
     /**
-     * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. {@link
-     * HeaderObjects} has listed them in the active set. The result is empty if that analysis was not made.
+     * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. The result is
+     * empty if {@link HeaderObjects} has not analysed the headers.
      */
     private List<String> objectsAffectedByHeaders() throws IOException {
-        // A line is like "mm/rmap.o: the preprocessor warns".
-        String reasons = workspace.activeSet().get(State.REASONS);
-        return reasons.lines().map(line -> line.split("\\.o: ")[0]).toList();
+        // The analysis has stored a line for each object. From "mm/rmap.o: the preprocessor warns", we take "mm/rmap".
+        String objectsWithReasons = workspace.activeSet().get(State.REASONS);
+        return objectsWithReasons.lines().map(line -> line.split("\\.o: ")[0]).toList();
     }
 
     /**
@@ -151,7 +160,7 @@ final class KernelCompiler {
         CompileError broken = errorInBase;
         if (broken != null) {
             suspects.addAll(broken.sources());
-        } else if (job == seriesWorkspace.baseJob()) {
+        } else if (isBase(job)) {
             seriesWorkspace.editedInBase().stream()
                     .filter(this::hasObject)
                     .limit(FEW_FILES)

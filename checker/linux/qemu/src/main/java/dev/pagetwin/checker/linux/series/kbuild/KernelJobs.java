@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Works out what must be built for each version of a patch series, and under which key the kernel is cached. A
+ * The versions of a patch series: how they differ, how each is built, and under which key its kernel is cached. A
  * <em>version</em> is the <em>base</em> (the tree without the series) or the tree after one of the patches. It is given
  * as an {@link Overlay}: the files in which it differs from the user's tree on disk.
  *
@@ -40,8 +40,8 @@ record KernelJobs(
             Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
                     + "|arch/arm64/(kernel|kvm)/(?!asm-offsets)[^/]*\\.c");
 
-    /** Takes the place of {@link #hostCodeDigest} for the base, whose build runs no code of the series. */
-    static final String NO_SERIES_CODE = "";
+    /** The base's build runs no code of the series, so its cache key has no {@link #hostCodeDigest}. */
+    private static final String NO_HOST_CODE_DIGEST = "";
 
     /**
      * The description of one version's build.
@@ -120,31 +120,43 @@ record KernelJobs(
         return changed;
     }
 
-    /**
-     * Returns the job that builds a version.
-     *
-     * @param hostCodeDigest the series' {@link #hostCodeDigest}; {@link #NO_SERIES_CODE} for the base
-     */
+    /** Returns the job that builds the base. */
+    KernelJob jobForBase() throws IOException {
+        return newJob(series.base(), NO_HOST_CODE_DIGEST, jobName(""));
+    }
+
+    /** Returns the job that builds the tree after a patch, given the series' {@link #hostCodeDigest}. */
     KernelJob jobFor(Overlay version, String hostCodeDigest) throws IOException {
+        return newJob(version, hostCodeDigest, jobName(" with " + series.description()));
+    }
+
+    private KernelJob newJob(Overlay version, String hostCodeDigest, String name) throws IOException {
         Set<String> changedCFiles = changedFiles(version);
         changedCFiles.removeIf(path -> !path.endsWith(".c"));
-        Set<String> paths = pathsInOverlays();
-        Kconfig kconfig = Kconfig.read(tree, version, paths);
-        Kconfig baseKconfig = Kconfig.read(tree, series.base(), paths);
-        List<String> addedOptions = kconfig.addedSince(baseKconfig).stream()
+
+        Kconfig kconfig = readKconfig(version);
+        List<String> addedOptions = kconfig.addedSince(readKconfig(series.base())).stream()
                 .filter(kconfig::isBoolOrTristate)
                 .toList();
         // The user's config may name options that only a later patch adds. These options do not exist in this version,
         // so they are left out.
-        Set<String> addedLater = Kconfig.read(tree, series.patched(), paths).addedSince(kconfig);
+        Set<String> addedLater = readKconfig(series.patched()).addedSince(kconfig);
         ConfigRequest request = config.without(addedLater);
+
         Snapshot sources = disk.withOverlay(version);
-        String key = Digest.of(sources.digest(), request.text(List.of()), hostCodeDigest, otherKeyInputs);
-        boolean isBase = hostCodeDigest.equals(NO_SERIES_CODE);
-        String withSeries = isBase ? "" : " with " + series.description();
+        String configText = request.text(/* extra= */ List.of());
+        String key = Digest.of(sources.digest(), configText, hostCodeDigest, otherKeyInputs);
+        return new KernelJob(sources, request, changedCFiles, addedOptions, name, key);
+    }
+
+    private Kconfig readKconfig(Overlay version) throws IOException {
+        return Kconfig.read(tree, version, pathsInOverlays());
+    }
+
+    /** Describes a kernel for the user. {@code withSeries} names the series, and is empty for the base. */
+    private String jobName(String withSeries) {
         String debugOptions =
                 config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();
-        String name = "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
-        return new KernelJob(sources, request, changedCFiles, addedOptions, name, key);
+        return "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
     }
 }

@@ -20,14 +20,15 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>{@code cached-headers} wraps the compiler, and precompiles the common headers. It can also be told to skip a
- *       file, or only to parse it. It then fails on purpose, which this class does not count as an error.
+ *       file, or only to parse it. It then has no object to give make, so it fails with a special exit status. {@link
+ *       MakeOutput#hasError} ignores such failures.
  *   <li>{@code sub-make} wraps make. kbuild starts a recursive make, a <em>sub-make</em>, for each directory, and the
  *       script records these commands. After an edit of {@code mm/rmap.c}, we can then <em>replay</em> the sub-make of
  *       {@code mm/}, and need not run {@code make Image}, which reads all Makefiles.
  * </ul>
  *
- * @param filesWithoutPch the C files under test. They are compiled exactly as kbuild asks, without the precompiled
- *     header (PCH)
+ * @param filesWithoutPch the C files that {@link #checkSyntax} checks. They are always compiled exactly as kbuild asks,
+ *     without the precompiled header
  */
 record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
@@ -42,6 +43,11 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
     /** The exit status of the script {@code sub-make} if it cannot replay the build. */
     private static final int NOT_RECORDED = 97;
+
+    /** Tells {@code sub-make} to replay the directories whose objects depend on some files, and then to link. */
+    private static final String REPLAY_AND_LINK = "--relink";
+    /** Tells {@code sub-make} to replay only the directories that contain some files. */
+    private static final String REPLAY_OWN_DIRECTORIES = "--visit";
 
     /** For a command that needs no further environment variables. */
     private static final List<String> NO_ENVIRONMENT = List.of();
@@ -80,8 +86,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         List<String> skipped = firstPass.objectsWithExitStatus(MakeOutput.SKIPPED);
         // make reports a skipped file as started too.
         int compiledInFirstPass = firstPass.startedObjects().size() - skipped.size();
-        if (firstPass.status() == 0) {
-            // The first pass has skipped nothing, and has already linked the kernel.
+        // compileOnly() has thrown any real error, so make can only have failed because of skipped files.
+        boolean hasLinkedAlready = firstPass.status() == 0;
+        if (hasLinkedAlready) {
             requireKernel(firstPass);
             return compiledInFirstPass;
         }
@@ -91,17 +98,17 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     /**
      * Builds the Image as {@link #buildImage} does, but without the first pass.
      *
-     * @param outdated the paths of the objects that need compiling, without {@code .o}. They serve only to estimate the
-     *     remaining time
+     * @param outdatedStems the objects that need compiling, such as {@code mm/rmap} for {@code mm/rmap.o}. They serve
+     *     only to estimate the remaining time
      */
-    int buildImageInOnePass(List<String> outdated) throws IOException {
+    int buildImageInOnePass(List<String> outdatedStems) throws IOException {
         discardRecordedSubMakes();
-        return compileAllAndLink(outdated);
+        return compileAllAndLink(outdatedStems);
     }
 
     /** Runs {@code make Image}, and returns the number of files compiled. */
-    private int compileAllAndLink(List<String> outdated) throws IOException {
-        MakeOutput output = requireNoError(runWithTimeEstimate(commandLines().makeCommand("Image"), outdated));
+    private int compileAllAndLink(List<String> outdatedStems) throws IOException {
+        MakeOutput output = requireNoError(runWithTimeEstimate(commandLines().makeCommand("Image"), outdatedStems));
         requireKernel(output);
         return output.startedObjects().size();
     }
@@ -111,7 +118,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      * only the contents of the {@code edited} files have changed since the last Image was built.
      */
     int relink(Set<String> edited) throws IOException {
-        List<String> command = commandLines().replayCommand("--relink", edited);
+        List<String> command = commandLines().replayCommand(REPLAY_AND_LINK, edited);
         MakeOutput output = runner().run(NO_ENVIRONMENT, command, "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
             return buildImage(edited);
@@ -124,7 +131,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      * of date, this also links the kernel.
      */
     MakeOutput compileOnly(Set<String> sources) throws IOException {
-        return walkAllMakefiles(List.of(skipAllFilesExcept(sources)), "compiling the changed files");
+        return runWholeMake(List.of(skipAllFilesExcept(sources)), "compiling the changed files");
     }
 
     /**
@@ -137,8 +144,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
         List<String> environment = List.of(skipAllFilesExcept(filesWithoutPch), "PAGETWIN_SYNTAX=1");
         MakeOutput output = hasSameBuildRules
-                ? replayOrWalkAllMakefiles(environment, phase)
-                : walkAllMakefiles(environment, phase);
+                ? replayOrRunWholeMake(environment, phase)
+                : runWholeMake(environment, phase);
         Set<String> parsedFiles = Set.copyOf(output.objectsWithExitStatus(MakeOutput.PARSED));
         return parsedFiles.size();
     }
@@ -148,19 +155,19 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
 
-    /** Replays the sub-makes that compile the {@link #filesWithoutPch}. If that fails, tries the slow way. */
-    private MakeOutput replayOrWalkAllMakefiles(List<String> environment, String phase) throws IOException {
-        List<String> command = commandLines().replayCommand("--visit", filesWithoutPch);
+    /** Replays the sub-makes that compile the {@link #filesWithoutPch}. If that fails, runs the whole make. */
+    private MakeOutput replayOrRunWholeMake(List<String> environment, String phase) throws IOException {
+        List<String> command = commandLines().replayCommand(REPLAY_OWN_DIRECTORIES, filesWithoutPch);
         MakeOutput replayed = runner().run(environment, command, phase);
         // A replay does not regenerate headers, so its error may be false.
-        return replayed.hasError() ? walkAllMakefiles(environment, phase) : replayed;
+        return replayed.hasError() ? runWholeMake(environment, phase) : replayed;
     }
 
     /**
      * Runs {@code make -k Image}, and records the sub-makes anew. The target is the Image even if we want only a few
      * objects. If we named an object as the target, make would compile it even if the config leaves it out.
      */
-    private MakeOutput walkAllMakefiles(List<String> environment, String phase) throws IOException {
+    private MakeOutput runWholeMake(List<String> environment, String phase) throws IOException {
         discardRecordedSubMakes();
         // With -k, make goes on after a skipped file.
         return requireNoError(runner().run(environment, commandLines().makeCommand("-k", "Image"), phase));
@@ -195,9 +202,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         // The form is "bash -c SCRIPT NAME ARGUMENTS". The arguments are the number of parallel jobs, and the files.
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.PARALLEL_JOBS));
         program.addAll(files);
-        List<String> withoutSuffix =
+        List<String> stems =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
-        MakeOutput output = runWithTimeEstimate(program, withoutSuffix);
+        MakeOutput output = runWithTimeEstimate(program, stems);
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
@@ -206,10 +213,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     /**
      * Runs a command, and shows an estimate of the remaining time.
      *
-     * @param objects the paths of the objects that the command is expected to compile, without {@code .o}
+     * @param stems the objects that the command is expected to compile, as paths without {@code .o}
      */
-    private MakeOutput runWithTimeEstimate(List<String> command, List<String> objects) throws IOException {
-        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), objects);
+    private MakeOutput runWithTimeEstimate(List<String> command, List<String> stems) throws IOException {
+        Consumer<List<String>> updateEstimate = progress.startEstimate(workspace.source(), stems);
         return runner().run(NO_ENVIRONMENT, command, soFar -> updateEstimate.accept(soFar.startedObjects()));
     }
 
@@ -233,11 +240,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     private void requireKernel(MakeOutput output) throws IOException {
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
+                // CompileError appends this to "the kernel does not build".
+                String reason = "; make left no " + product;
                 throw new CompileError(
-                        "; make left no " + product,
-                        runner().saveLog(output),
-                        /* output= */ List.of(),
-                        /* sources= */ Set.of());
+                        reason, runner().saveLog(output), /* output= */ List.of(), /* sources= */ Set.of());
             }
         }
     }

@@ -82,7 +82,7 @@ final class SeriesWorkspace {
         this.tools = tools;
         this.toolsDigest = toolsDigest;
         this.progress = progress;
-        this.baseJob = jobs.jobFor(jobs.series().base(), KernelJobs.NO_SERIES_CODE);
+        this.baseJob = jobs.jobForBase();
         this.hostCodeDigest = jobs.hostCodeDigest(baseJob);
     }
 
@@ -170,7 +170,7 @@ final class SeriesWorkspace {
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
             // These objects suit only this version's headers, so the key must change when a header changes. It does:
-            // digestsOfHostCode() covers every changed header, since a program that the build runs may include it.
+            // every changed header counts as host code, since a program that the build runs may include it.
             String key =
                     Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
             workspace.activateSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));

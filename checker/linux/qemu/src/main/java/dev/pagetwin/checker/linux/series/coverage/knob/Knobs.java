@@ -65,9 +65,7 @@ public final class Knobs {
             SourceFile file = tree.patchedFile(change.path());
             for (KnobDeclaration declaration : KnobDeclaration.findAllIn(file)) {
                 int line = declaration.line();
-                boolean inHunk =
-                        change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
-                boolean isNew = inHunk && !removed.contains(declaration.name());
+                boolean isNew = isAddedLine(change, line) && !removed.contains(declaration.name());
                 // A file in /proc, other than a sysctl, does not count as a knob.
                 if (isNew && declaration.kind() != Kind.PROC && isCompiled.test(file, line)) {
                     added.add(knobs.toKnob(file, declaration));
@@ -82,13 +80,22 @@ public final class Knobs {
         Set<String> names = new HashSet<>();
         for (Series.FileChange change : changes) {
             for (KnobDeclaration declaration : KnobDeclaration.findAllIn(tree.unpatchedFile(change.path()))) {
-                int line = declaration.line();
-                if (change.hunks().stream().anyMatch(hunk -> hunk.oldFirst() <= line && line <= hunk.oldLast())) {
+                if (isDeletedLine(change, declaration.line())) {
                     names.add(declaration.name());
                 }
             }
         }
         return names;
+    }
+
+    /** Whether a change adds this line of the patched file. */
+    private static boolean isAddedLine(Series.FileChange change, int line) {
+        return change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
+    }
+
+    /** Whether a change deletes this line of the unpatched file. */
+    private static boolean isDeletedLine(Series.FileChange change, int line) {
+        return change.hunks().stream().anyMatch(hunk -> hunk.oldFirst() <= line && line <= hunk.oldLast());
     }
 
     /**
@@ -97,9 +104,7 @@ public final class Knobs {
      */
     private Knob toKnob(SourceFile file, KnobDeclaration declaration) {
         boolean writable = declaration.isWritable();
-        List<SourceFunction> writers = declaration.handlersIn(file).stream()
-                .filter(handler -> writable && maySetKnob(handler.name()))
-                .toList();
+        List<SourceFunction> writers = writable ? writersOf(declaration, file) : List.of();
         String prefix = declaration.kind() == Kind.MODULE_PARAMETER ? moduleParameterPrefix(file) : "";
         Set<String> state = writable ? stateFinder.findState(declaration, writers) : Set.of();
         Set<String> writerNames = writers.stream().map(SourceFunction::name).collect(Collectors.toSet());
@@ -111,6 +116,12 @@ public final class Knobs {
                 writable,
                 state,
                 writerNames);
+    }
+
+    private static List<SourceFunction> writersOf(KnobDeclaration declaration, SourceFile file) {
+        return declaration.handlersIn(file).stream()
+                .filter(handler -> maySetKnob(handler.name()))
+                .toList();
     }
 
     /** Whether a handler may set its knob. We assume so, unless its name looks like a reader's and not a writer's. */
@@ -137,6 +148,7 @@ public final class Knobs {
         String makefile = tree.textIfPresent(makefilePath).replace("\\\n", " ");
         Matcher linkedInto =
                 Pattern.compile(MODULE_OBJECTS + Pattern.quote(stem + ".o")).matcher(makefile);
+        // Group 1 always matches. String.valueOf() only satisfies the null checker.
         String module = linkedInto.find() ? String.valueOf(linkedInto.group(1)) : stem;
         return module.replace('-', '_') + ".";
     }

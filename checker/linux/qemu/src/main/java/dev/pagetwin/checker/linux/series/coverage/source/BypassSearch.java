@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /**
@@ -29,6 +30,9 @@ import java.util.Set;
  * (a)} or {@code else}. A unit's depth is the number of blocks around it, with or without braces.
  */
 public final class BypassSearch {
+    /** Unit 0 is the function's signature. A search upwards ends there. */
+    private static final int SIGNATURE_INDEX = 0;
+
     private final SourceFunction function;
     private final List<Unit> units;
     private final ExecutedSource executed;
@@ -84,72 +88,94 @@ public final class BypassSearch {
     }
 
     /**
-     * Lists the heads that enclose the target or jump past it, and the labels on the way to it. The nearest comes
+     * Lists the heads that enclose the target or jump past it, and the goto labels on the way to it. The nearest comes
      * first. In the example, the result is {@code if (c)} and {@code if (a)}.
      */
     private List<Unit> candidatesAbove(int targetIndex) {
         List<Unit> candidates = new ArrayList<>();
-        // The walk starts in the target's block. At the top of a block, it moves out to the block around it.
-        int blockDepth = units.get(targetIndex).depth();
-        int index = targetIndex;
-        // Unit 0 is the function's signature.
-        while (index > 0) {
+        Unit target = units.get(targetIndex);
+        // A head cannot bypass itself. But if the target is a label, its gotos matter.
+        int index = target.is(Kind.CONTROL) ? targetIndex - 1 : targetIndex;
+        int blockDepth = target.depth();
+        while (index > SIGNATURE_INDEX) {
             Unit unit = units.get(index);
-            boolean isEarlierHead = unit.is(Kind.CONTROL) && index < targetIndex;
-            // A case label has the depth of the statements after it. A deeper one is in a switch that has ended.
-            boolean isOwnCase = isCaseLabel(unit) && unit.depth() <= blockDepth;
-            boolean isTopOfBlock = isOwnCase || (isEarlierHead && unit.depth() < blockDepth);
-            if (isTopOfBlock) {
-                index = skipEarlierBranches(index, blockDepth);
-                if (index == 0) {
+            if (opensBlock(unit, blockDepth)) {
+                // Leave this block, and go on above its head. The other branches of that head are skipped.
+                OptionalInt headIndex = findHeadThatChooses(index, blockDepth);
+                if (headIndex.isEmpty()) {
                     break;
                 }
-                Unit enclosingHead = units.get(index);
-                candidates.add(enclosingHead);
-                blockDepth = enclosingHead.depth();
-            } else if (unit.is(Kind.LABEL) || (isEarlierHead && !isElse(unit) && jumpsAway(index, blockDepth))) {
-                candidates.add(unit);
+                Unit head = units.get(headIndex.getAsInt());
+                candidates.add(head);
+                blockDepth = head.depth();
+                index = headIndex.getAsInt() - 1;
+            } else {
+                if (isGotoLabel(unit) || canJumpPastTarget(index, blockDepth)) {
+                    candidates.add(unit);
+                }
+                index--;
             }
-            index--;
         }
         return candidates;
     }
 
-    /**
-     * Goes from the top of a block to the head that chooses it: from an {@code else} to its {@code if}, and from a case
-     * label to its {@code switch}. From any other head, it goes nowhere.
-     *
-     * @return the index of that head, or 0 if there is no such head
-     */
-    private int skipEarlierBranches(int topIndex, int blockDepth) {
-        int branchDepth = blockDepth;
-        for (int i = topIndex; i > 0; i--) {
-            Unit unit = units.get(i);
-            if (unit.is(Kind.CONTROL) && unit.depth() < branchDepth) {
-                if (!isElse(unit)) {
-                    return i;
-                }
-                branchDepth = unit.depth() + 1;
-            }
+    /** Whether a unit opens the block that we are walking up, whose statements have this depth. */
+    private static boolean opensBlock(Unit unit, int blockDepth) {
+        if (isCaseLabel(unit)) {
+            // A case label has the depth of the statements after it. A deeper one is in a switch that has ended.
+            return unit.depth() <= blockDepth;
         }
-        return 0;
+        return unit.is(Kind.CONTROL) && unit.depth() < blockDepth;
     }
 
     /**
-     * Whether the body of a head has a jump that skips the rest of a block, as in {@code if (err) return;}.
-     *
-     * @param blockDepth the depth of the innermost block that holds both the head and the target
+     * Returns the index of the head that decides whether a block runs. For a block that opens with {@code else}, that
+     * is the {@code if}. For a case label, it is the {@code switch}. Otherwise it is the opening unit itself.
      */
-    private boolean jumpsAway(int headIndex, int blockDepth) {
-        int headDepth = units.get(headIndex).depth();
-        // A deeper head may be in an inner loop. A "break" or "continue" would then stay within the block, so only
-        // "return" and "goto" count.
-        boolean everyJumpCounts = headDepth == blockDepth;
-        // Look at the body, and there only at the jumps that no further branch encloses.
+    private OptionalInt findHeadThatChooses(int openingIndex, int blockDepth) {
+        int maxHeadDepth = blockDepth - 1;
+        for (int i = openingIndex; i > SIGNATURE_INDEX; i--) {
+            Unit unit = units.get(i);
+            if (unit.is(Kind.CONTROL) && unit.depth() <= maxHeadDepth) {
+                if (!isElse(unit)) {
+                    return OptionalInt.of(i);
+                }
+                // The "if" is no deeper than its "else". Deeper heads are inside an earlier branch.
+                maxHeadDepth = unit.depth();
+            }
+        }
+        return OptionalInt.empty();
+    }
+
+    /**
+     * Whether the unit at an index is a condition whose body jumps away, as in {@code if (err) return;}.
+     *
+     * @param blockDepth the depth of the innermost block that holds both this unit and the target
+     */
+    private boolean canJumpPastTarget(int index, int blockDepth) {
+        Unit head = units.get(index);
+        if (!head.is(Kind.CONTROL) || isElse(head)) {
+            return false;
+        }
+        List<Unit> jumps = jumpsDirectlyInBody(index);
+        if (head.depth() == blockDepth) {
+            return !jumps.isEmpty();
+        }
+        // A deeper head may be in an inner loop. A "break" or "continue" there does not skip the target.
+        return jumps.stream().anyMatch(jump -> firstWord(jump).matches("return|goto"));
+    }
+
+    /** Returns the jumps in a head's body that no further branch encloses. */
+    private List<Unit> jumpsDirectlyInBody(int headIndex) {
+        int bodyDepth = units.get(headIndex).depth() + 1;
         return units.subList(headIndex + 1, units.size()).stream()
-                .takeWhile(unit -> unit.depth() > headDepth)
-                .filter(unit -> unit.depth() == headDepth + 1 && unit.jumps())
-                .anyMatch(jump -> everyJumpCounts || firstWord(jump).matches("return|goto"));
+                .takeWhile(unit -> unit.depth() >= bodyDepth)
+                .filter(unit -> unit.depth() == bodyDepth && unit.jumps())
+                .toList();
+    }
+
+    private static boolean isGotoLabel(Unit unit) {
+        return unit.is(Kind.LABEL) && !isCaseLabel(unit);
     }
 
     private static boolean isCaseLabel(Unit unit) {
