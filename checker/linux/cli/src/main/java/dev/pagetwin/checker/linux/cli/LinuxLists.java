@@ -91,14 +91,14 @@ final class LinuxLists {
     /** The cached builds of kernels from {@code --tree}. */
     static Catalog builds(KernelCache cache) {
         BuildCache builds = new BuildCache(cache.root());
-        List<BuildCache.Entry> entries = builds.list();
+        List<BuildCache.ListedEntry> entries = builds.list();
         if (entries.isEmpty()) {
             return new Catalog(List.of("no build in " + builds.root()), /* json= */ List.of());
         }
         return Catalog.ofItems(entries, LinuxLists::buildLines, BuildJson::of);
     }
 
-    private static List<String> buildLines(BuildCache.Entry build) {
+    private static List<String> buildLines(BuildCache.ListedEntry build) {
         return List.of(build.directory().toString(), Directories.megabytes(build.bytes()) + ", " + build.description());
     }
 
@@ -107,7 +107,7 @@ final class LinuxLists {
     }
 
     private record BuildJson(String directory, String description, long bytes) {
-        static BuildJson of(BuildCache.Entry entry) {
+        static BuildJson of(BuildCache.ListedEntry entry) {
             return new BuildJson(entry.directory().toString(), entry.description(), entry.bytes());
         }
     }

@@ -70,7 +70,7 @@ public final class BuildCache implements Closeable {
     }
 
     /** A kernel or a workspace, as it is listed for the user. */
-    public record Entry(Path directory, String description, long bytes) {}
+    public record ListedEntry(Path directory, String description, long bytes) {}
 
     /**
      * Opens the cache below a directory, which need not exist yet.
@@ -218,12 +218,12 @@ public final class BuildCache implements Closeable {
      *
      * @throws BadInput if the cache cannot be read
      */
-    public List<Entry> list() {
-        List<Entry> entries = new ArrayList<>();
+    public List<ListedEntry> list() {
+        List<ListedEntry> entries = new ArrayList<>();
         try {
             for (Path entry : entries(Kind.WORKSPACES, Kind.KERNELS)) {
                 entries.add(
-                        new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
+                        new ListedEntry(entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
             }
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));

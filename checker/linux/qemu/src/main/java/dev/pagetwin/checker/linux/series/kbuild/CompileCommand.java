@@ -101,7 +101,7 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
      * Returns a command that compiles the file only to get the compiler's errors and warnings. It uses {@code -S},
      * because {@code -fsyntax-only} would miss the warnings about unused code.
      */
-    String diagnosticsCommand() {
+    String commandToShowWarnings() {
         return (common == null ? "" : common.compiler + " " + common.includes + " ") + arguments + " -S -o /dev/null";
     }
 }

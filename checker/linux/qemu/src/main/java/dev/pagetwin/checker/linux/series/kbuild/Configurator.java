@@ -73,9 +73,9 @@ record Configurator(Make make, ConfigRequest request) {
         Path stamp = make.workspace().activeSet().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(digestOfRun(rules, text))) {
             // A full config is completed with olddefconfig. A fragment is applied on top of allnoconfig.
-            Path input = request.full() ? configFile() : make.workspace().fragment();
+            Path input = request.isFullConfig() ? configFile() : make.workspace().fragment();
             StateFiles.write(input, text);
-            make.configure(request.full() ? "olddefconfig" : "allnoconfig", input);
+            make.configure(request.isFullConfig() ? "olddefconfig" : "allnoconfig", input);
             StateFiles.write(stamp, digestOfRun(rules, text));
         }
         return ConfigRequest.parse(configFile().toString(), StateFiles.read(configFile()));
@@ -92,9 +92,9 @@ record Configurator(Make make, ConfigRequest request) {
      * Returns the options of the user's file whose value in {@code result} is not the value that the user asked for.
      */
     private List<String> overriddenUserOptions(Map<String, String> result) {
-        List<String> options = new ArrayList<>(request.user().keySet());
+        List<String> options = new ArrayList<>(request.userValues().keySet());
         options.removeIf(
-                option -> result.getOrDefault(option, "n").equals(request.user().get(option)));
+                option -> result.getOrDefault(option, "n").equals(request.userValues().get(option)));
         return options;
     }
 
@@ -106,14 +106,14 @@ record Configurator(Make make, ConfigRequest request) {
         List<String> required = request.required();
         for (String option : overriddenUserOptions(result)) {
             if (request.isSetByFragment(option)) {
-                errors.add(request.origin() + ": found " + option + "=" + result.getOrDefault(option, "n")
-                        + " after configuring, expected " + request.user().get(option) + "; "
+                errors.add(request.nameForMessages() + ": found " + option + "=" + result.getOrDefault(option, "n")
+                        + " after configuring, expected " + request.userValues().get(option) + "; "
                         + whyOverridden(option, result));
             }
         }
         addIfAny(
                 errors,
-                request.origin() + ": required options have unmet dependencies",
+                request.nameForMessages() + ": required options have unmet dependencies",
                 required.stream().filter(option -> !isOn(result, option)));
         if (!errors.isEmpty()) {
             throw new BadInput(errors);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
+import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -21,8 +21,8 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
      * @throws BadInput if the files fail to compile with the series, but compile without it
      */
     void compileChanged() throws IOException {
-        Set<String> sources = seriesWorkspace.jobs().changedFiles(series.patched());
-        sources.removeIf(path -> !KernelJobs.isCOrAssembly(path));
+        Set<String> sources = seriesWorkspace.versions().changedFiles(series.patched());
+        sources.removeIf(path -> !SeriesVersions.isCOrAssembly(path));
         if (series.patched().equals(series.base()) || seriesWorkspace.hasBaseObjects()) {
             return;
         }
@@ -52,7 +52,7 @@ record EarlyCompile(Series series, SeriesWorkspace seriesWorkspace) {
         Set<String> differingFiles = SourceCopy.differences(
                 seriesWorkspace.baseObjects(), seriesWorkspace.baseJob().sources());
         return differingFiles.size() <= KernelCompiler.FEW_FILES
-                && differingFiles.stream().allMatch(KernelJobs::isCOrAssembly);
+                && differingFiles.stream().allMatch(SeriesVersions::isCOrAssembly);
     }
 
     private boolean canGenerateBaseHeaders() throws IOException {

@@ -28,7 +28,7 @@ final class FilesToCheck {
     /** The C file through which a header is tested if no C file includes it directly. It reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
-    private final KernelJobs versions;
+    private final SeriesVersions versions;
 
     /**
      * For each included file, one of the kernel's C files that includes it. We do not know the compiler's search path,
@@ -37,19 +37,19 @@ final class FilesToCheck {
     private final Map<String, String> includerByFile;
 
     /** Reads all C files of the final kernel, which is slow. */
-    FilesToCheck(KernelJobs versions, Build finalKernel) throws IOException {
+    FilesToCheck(SeriesVersions versions, Build finalKernel) throws IOException {
         this.versions = versions;
         this.includerByFile = findIncluders(versions, finalKernel);
     }
 
     /** Returns the C and assembly files to compile after the patch at an index. */
-    Set<String> after(int patchIndex) throws IOException {
+    Set<String> sourcesToCompileAfter(int patchIndex) throws IOException {
         Overlay beforePatch = patchIndex == 0 ? versions.series().base() : treeAfter(patchIndex - 1);
         Overlay afterPatch = treeAfter(patchIndex);
         Set<String> edited = versions.changedFiles(beforePatch, afterPatch);
         Set<String> suspects = new TreeSet<>(edited);
         for (String path : edited) {
-            boolean isHeaderOrBuildFile = !KernelJobs.isCOrAssembly(path);
+            boolean isHeaderOrBuildFile = !SeriesVersions.isCOrAssembly(path);
             if (isHeaderOrBuildFile) {
                 suspects.addAll(otherFilesAtRisk(path, beforePatch, afterPatch));
             }
@@ -100,14 +100,14 @@ final class FilesToCheck {
      * Whether compiling these files after the patch at an index would only repeat what the final kernel's build did.
      * That is so if later patches change neither these files nor anything that they may depend on.
      */
-    boolean areCompiledInPatchedKernel(int patchIndex, Set<String> sources) throws IOException {
+    boolean areCoveredByFinalKernel(int patchIndex, Set<String> sources) throws IOException {
         return changedByLaterPatches(treeAfter(patchIndex)).stream()
                 .noneMatch(path -> sources.contains(path) || mayAffectOtherFiles(path));
     }
 
     /** False only for a C file that no file includes, and that is not part of a tool that the build runs. */
     private boolean mayAffectOtherFiles(String path) {
-        return !KernelJobs.isOnlyKernelCode(path) || includerByFile.containsKey(path);
+        return !SeriesVersions.isOnlyKernelCode(path) || includerByFile.containsKey(path);
     }
 
     private Overlay treeAfter(int patchIndex) {
@@ -120,7 +120,7 @@ final class FilesToCheck {
     }
 
     /** Computes {@link #includerByFile}. */
-    private static Map<String, String> findIncluders(KernelJobs versions, Build finalKernel) throws IOException {
+    private static Map<String, String> findIncluders(SeriesVersions versions, Build finalKernel) throws IOException {
         Overlay finalTree = versions.series().patched();
         Map<String, String> includerByFile = new HashMap<>();
         for (String path : new TreeSet<>(finalKernel.inputs())) {
@@ -137,7 +137,7 @@ final class FilesToCheck {
         return includerByFile;
     }
 
-    private static String text(KernelJobs versions, Overlay version, String path) throws IOException {
+    private static String text(SeriesVersions versions, Overlay version, String path) throws IOException {
         return VersionFiles.read(versions.tree(), version, path).text();
     }
 }

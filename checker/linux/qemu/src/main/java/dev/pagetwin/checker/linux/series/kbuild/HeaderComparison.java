@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the object files that a change to headers does not affect, so that {@link HeaderObjects} can reuse them without
+ * Finds the object files that a change to headers does not affect, so that {@link HeaderSetBuilder} can reuse them without
  * compiling. An object is reusable if the declarations that its C file really uses are the same before and after the
  * change. Any step that finds a reason against reuse throws {@link MustCompile}, and we record that reason.
  *
@@ -120,7 +120,7 @@ final class HeaderComparison {
         // No code comes before the common headers, so they have no prefix.
         TranslationUnit before = TranslationUnit.of(/* prefix= */ null, oldCode);
         TranslationUnit after = TranslationUnit.of(/* prefix= */ null, newCode);
-        after.requireOnlyMovedSince(before, headers);
+        after.requireSameCodeAs(before, headers);
         ChangedMacros macros = new ChangedMacros(oldPreprocessor.macros(variant), newPreprocessor.macros(variant));
         return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
@@ -171,13 +171,13 @@ final class HeaderComparison {
         TranslationUnit before = TranslationUnit.of(common.before, oldCode);
         TranslationUnit after = TranslationUnit.of(common.after, newCode);
         byte[] object = Directories.readBytes(make.workspace().objects().resolve(command.object()));
-        MovedLines movedLines = after.requireOnlyMovedSince(before, headers);
+        MovedLines movedLines = after.requireSameCodeAs(before, headers);
         byte[] withNewLineNumbers = movedLines.applyTo(object);
         reusableObjects.put(command.object(), withNewLineNumbers);
 
         // The file becomes a sample if it has a changed declaration or header that no earlier sample has.
         Set<Long> changedDeclarations = SampleFiles.newFingerprints(common.fingerprints, oldCode, newCode);
-        samples.offer(command.diagnosticsCommand(), after.changedHeadersRead(headers), changedDeclarations);
+        samples.offer(command.commandToShowWarnings(), after.changedHeadersRead(headers), changedDeclarations);
     }
 
     private void recordMustCompile(CompileCommand command, MustCompile cause) {

@@ -121,7 +121,7 @@ public final class KernelBuilder implements AutoCloseable {
     public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
         return translatingErrors(() -> {
             SeriesWorkspace workspace = buildsFor(series).seriesWorkspace();
-            return new MiddlePatchCheck(workspace, workspace.jobs(), cache).middlePatches(base, patched);
+            return new MiddlePatchCheck(workspace, workspace.versions(), cache).middlePatches(base, patched);
         });
     }
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
+import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet.State;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -107,7 +107,7 @@ final class KernelCompiler {
 
     /** Whether a C file is compiled into the kernel, and is not part of any program that the build itself runs. */
     private boolean isOrdinaryCFile(String path) {
-        return KernelJobs.isOnlyKernelCode(path) && hasObject(path);
+        return SeriesVersions.isOnlyKernelCode(path) && hasObject(path);
     }
 
     /** Whether all these files are C files that the config leaves out, and that no other file includes. */
@@ -138,7 +138,7 @@ final class KernelCompiler {
 
     /**
      * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. The result is
-     * empty if {@link HeaderObjects} has not analysed the headers.
+     * empty if {@link HeaderSetBuilder} has not analysed the headers.
      */
     private List<String> objectsAffectedByHeaders() throws IOException {
         // The analysis has stored a line for each object. From "mm/rmap.o: the preprocessor warns", we take "mm/rmap".
@@ -172,7 +172,7 @@ final class KernelCompiler {
     /** Whether a path is a C or assembly file, and the active set has its object file. */
     boolean hasObject(String path) {
         String object = path.replaceFirst("[cS]$", "o");
-        return KernelJobs.isCOrAssembly(path)
+        return SeriesVersions.isCOrAssembly(path)
                 && Files.exists(workspace.objects().resolve(object));
     }
 }

@@ -27,10 +27,10 @@ import java.util.stream.Collectors;
  *       {@code mm/}, and need not run {@code make Image}, which reads all Makefiles.
  * </ul>
  *
- * @param filesWithoutPch the C files that {@link #checkSyntax} checks. They are always compiled exactly as kbuild asks,
+ * @param filesUnderTest the C files that {@link #checkSyntax} checks. They are always compiled exactly as kbuild asks,
  *     without the precompiled header
  */
-record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, BuildProgress progress) {
+record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
 
     /**
@@ -135,14 +135,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     /**
-     * Checks the syntax of those {@link #filesWithoutPch} that the config includes. Returns how many files were
+     * Checks the syntax of those {@link #filesUnderTest} that the config includes. Returns how many files were
      * checked.
      *
      * @param hasSameBuildRules whether the Makefiles and the config are unchanged since the last make
      * @param phase the text for the progress report
      */
     int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
-        List<String> environment = List.of(skipAllFilesExcept(filesWithoutPch), "PAGETWIN_SYNTAX=1");
+        List<String> environment = List.of(skipAllFilesExcept(filesUnderTest), "PAGETWIN_SYNTAX=1");
         MakeOutput output = hasSameBuildRules
                 ? replayOrRunWholeMake(environment, phase)
                 : runWholeMake(environment, phase);
@@ -155,9 +155,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
 
-    /** Replays the sub-makes that compile the {@link #filesWithoutPch}. If that fails, runs the whole make. */
+    /** Replays the sub-makes that compile the {@link #filesUnderTest}. If that fails, runs the whole make. */
     private MakeOutput replayOrRunWholeMake(List<String> environment, String phase) throws IOException {
-        List<String> command = commandLines().replayCommand(REPLAY_OWN_DIRECTORIES, filesWithoutPch);
+        List<String> command = commandLines().replayCommand(REPLAY_OWN_DIRECTORIES, filesUnderTest);
         MakeOutput replayed = runner().run(environment, command, phase);
         // A replay does not regenerate headers, so its error may be false.
         return replayed.hasError() ? runWholeMake(environment, phase) : replayed;
@@ -184,7 +184,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
             return new MakeOutput("", /* status= */ 0);
         }
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
-        List<String> program = commandLines().inObjectDirectory();
+        List<String> program = commandLines().commandPrefixForOutputDirectory();
         // xargs gives each line of the list to a shell of its own.
         program.addAll(List.of(
                 "xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.PARALLEL_JOBS, "sh", "-c"));
@@ -198,7 +198,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
      * links the kernel again.
      */
     void addDebugInfo(List<String> files) throws IOException {
-        List<String> program = commandLines().inObjectDirectory();
+        List<String> program = commandLines().commandPrefixForOutputDirectory();
         // The form is "bash -c SCRIPT NAME ARGUMENTS". The arguments are the number of parallel jobs, and the files.
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.PARALLEL_JOBS));
         program.addAll(files);
@@ -221,7 +221,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesWithoutPch, B
     }
 
     BuildRunner runner() {
-        return new BuildRunner(workspace, tools, filesWithoutPch, progress);
+        return new BuildRunner(workspace, tools, filesUnderTest, progress);
     }
 
     MakeCommands commandLines() {

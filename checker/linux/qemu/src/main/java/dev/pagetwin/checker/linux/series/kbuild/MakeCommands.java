@@ -47,14 +47,14 @@ record MakeCommands(Workspace workspace, Toolchain tools) {
      *     directories whose objects depend on the files, and then links the Image.
      */
     List<String> replayCommand(String mode, Set<String> files) {
-        List<String> command = inObjectDirectory();
+        List<String> command = commandPrefixForOutputDirectory();
         command.addAll(List.of(subMake().toString(), mode));
         command.addAll(files);
         return command;
     }
 
     /** Returns the start of a command line that runs in make's output directory. The caller appends the program. */
-    List<String> inObjectDirectory() {
+    List<String> commandPrefixForOutputDirectory() {
         return new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
     }
 

@@ -23,7 +23,7 @@ import java.util.Set;
  *   <li>Otherwise the compiler checks the syntax of the files, and the result is cached.
  * </ol>
  */
-record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache cache) {
+record MiddlePatchCheck(SeriesWorkspace workspace, SeriesVersions versions, BuildCache cache) {
     /**
      * The check of one patch.
      *
@@ -53,18 +53,18 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
      * has compiled the same files with the same contents. That check is recorded as passed at once.
      */
     private List<PlannedCheck> planChecks(Build base, Build patched) throws IOException {
-        List<Series.Patch> patches = jobs.series().patches();
+        List<Series.Patch> patches = versions.series().patches();
         if (patches.size() <= 1) {
             return List.of();
         }
-        FilesToCheck filesToCheck = new FilesToCheck(jobs, patched);
+        FilesToCheck filesToCheck = new FilesToCheck(versions, patched);
         List<PlannedCheck> plan = new ArrayList<>();
         // The cache key of each check includes the key of the check before it. The checks run one after the other in
         // the same build directory, so the Makefiles of an earlier patch can influence the result of a later check.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int patchIndex = 0; patchIndex < patches.size() - 1; patchIndex++) {
-            Set<String> sources = filesToCheck.after(patchIndex);
-            boolean isAlreadyCompiled = filesToCheck.areCompiledInPatchedKernel(patchIndex, sources);
+            Set<String> sources = filesToCheck.sourcesToCompileAfter(patchIndex);
+            boolean isAlreadyCompiled = filesToCheck.areCoveredByFinalKernel(patchIndex, sources);
             key = Digest.of(
                     key,
                     patches.get(patchIndex).after().toString(),
@@ -92,7 +92,7 @@ record MiddlePatchCheck(SeriesWorkspace workspace, KernelJobs jobs, BuildCache c
 
     /** Puts the tree after the patch at an index into the build directory, and checks the syntax of some files. */
     private MiddlePatch checkPatch(int patchIndex, Set<String> sources) throws IOException {
-        List<Series.Patch> patches = jobs.series().patches();
+        List<Series.Patch> patches = versions.series().patches();
         int number = patchIndex + 1;
         try {
             SeriesWorkspace.ConfiguredVersion version =

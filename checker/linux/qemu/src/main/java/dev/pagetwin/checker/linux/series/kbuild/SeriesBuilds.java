@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
+import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.files.VersionFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
@@ -63,8 +63,8 @@ final class SeriesBuilds {
         Snapshot disk = new Snapshot(tree, digestIndex, progress);
         // A kernel's cache key also covers the scripts that extract its struct layouts, and the options as the user
         // wrote them: two lists of options may give the same .config, and yet different messages to the user.
-        String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.user();
-        KernelJobs jobs = new KernelJobs(tree, disk, release, series, config, otherKeyInputs);
+        String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.userValues();
+        SeriesVersions jobs = new SeriesVersions(tree, disk, release, series, config, otherKeyInputs);
         seriesWorkspace = new SeriesWorkspace(workspace, jobs, tools, toolsDigest, progress);
         compiler = new KernelCompiler(seriesWorkspace, tools, progress);
     }

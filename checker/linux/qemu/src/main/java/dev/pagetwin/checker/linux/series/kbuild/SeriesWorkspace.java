@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.series.kbuild.KernelJobs.KernelJob;
+import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
 import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class SeriesWorkspace {
     private final Workspace workspace;
-    private final KernelJobs jobs;
+    private final SeriesVersions versions;
     private final Toolchain tools;
 
     /** A digest of the compiler, the linker and their options. Objects are reused only if it is the same. */
@@ -75,10 +75,10 @@ final class SeriesWorkspace {
         void run() throws IOException;
     }
 
-    SeriesWorkspace(Workspace workspace, KernelJobs jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
+    SeriesWorkspace(Workspace workspace, SeriesVersions jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
             throws IOException {
         this.workspace = workspace;
-        this.jobs = jobs;
+        this.versions = jobs;
         this.tools = tools;
         this.toolsDigest = toolsDigest;
         this.progress = progress;
@@ -90,8 +90,8 @@ final class SeriesWorkspace {
         return workspace;
     }
 
-    KernelJobs jobs() {
-        return jobs;
+    SeriesVersions versions() {
+        return versions;
     }
 
     KernelJob baseJob() {
@@ -105,12 +105,12 @@ final class SeriesWorkspace {
 
     /** Returns the description of a version's build: its sources, its config and its cache key. */
     KernelJob jobFor(Overlay version) throws IOException {
-        return version.equals(jobs.series().base()) ? baseJob : jobs.jobFor(version, hostCodeDigest);
+        return version.equals(versions.series().base()) ? baseJob : versions.jobFor(version, hostCodeDigest);
     }
 
     /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
     Path kernelDirectory(KernelJob job) throws IOException {
-        return workspace.cache().lease(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
+        return workspace.cache().lease(BuildCache.Kind.KERNELS, versions.release() + "-" + job.key());
     }
 
     /**
@@ -153,7 +153,7 @@ final class SeriesWorkspace {
     /** Activates the set of objects from which a version is built. */
     void activateObjectsFor(Overlay version) throws IOException {
         progress.reportPhase("copying objects");
-        if (version.equals(jobs.series().base())) {
+        if (version.equals(versions.series().base())) {
             workspace.activateBase(toolsDigest, baseConfigText());
         } else {
             activateCopyOfBaseObjects(version);
@@ -162,20 +162,20 @@ final class SeriesWorkspace {
 
     /**
      * Activates the objects for a patched version. If the version changes a header, make would compile every file that
-     * includes it. To save that time, {@link HeaderObjects} first marks the unaffected objects as up to date.
+     * includes it. To save that time, {@link HeaderSetBuilder} first marks the unaffected objects as up to date.
      */
     private void activateCopyOfBaseObjects(Overlay version) throws IOException {
         Optional<ObjectSet> adaptedToHeaders = hasBaseObjects()
-                ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
+                ? new HeaderSetBuilder(this, versions, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
             // These objects suit only this version's headers, so the key must change when a header changes. It does:
             // every changed header counts as host code, since a program that the build runs may include it.
             String key =
-                    Digest.of(hostCodeDigest, jobs.digestsOfHostCode(version).toString());
-            workspace.activateSeries(adaptedToHeaders.get(), key, jobs.changedFiles(version));
+                    Digest.of(hostCodeDigest, versions.changedHostFileDigests(version).toString());
+            workspace.activateSeries(adaptedToHeaders.get(), key, versions.changedFiles(version));
         } else {
-            workspace.activateSeries(baseObjects(), hostCodeDigest, jobs.changedFiles(version));
+            workspace.activateSeries(baseObjects(), hostCodeDigest, versions.changedFiles(version));
         }
     }
 

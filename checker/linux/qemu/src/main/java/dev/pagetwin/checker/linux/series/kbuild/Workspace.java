@@ -66,7 +66,7 @@ record Workspace(BuildCache cache, Path directory) {
         return directory.resolve("precompiled");
     }
 
-    /** The directory that caches the base's preprocessed sources, for {@link HeaderObjects}. */
+    /** The directory that caches the base's preprocessed sources, for {@link HeaderSetBuilder}. */
     Path preprocessed() {
         return directory.resolve("preprocessed");
     }

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * function, a prototype or an extern variable is called <em>removable</em>: it is live only if a live declaration
  * mentions its name. All other declarations are always live.
  *
- * <p>Two units with the same live declarations give the same code and data. {@link #requireOnlyMovedSince} makes
+ * <p>Two units with the same live declarations give the same code and data. {@link #requireSameCodeAs} makes
  * that comparison.
  *
  * <p>Most C files start with the same headers. These are analysed only once, as a unit of their own. That unit is the
@@ -103,7 +103,7 @@ public final class TranslationUnit {
      * @param base the unit of the same C file without the patch
      * @throws MustCompile if the object cannot be reused, since the live code may differ by more than its position
      */
-    public MovedLines requireOnlyMovedSince(TranslationUnit base, ChangedHeaders headers) throws MustCompile {
+    public MovedLines requireSameCodeAs(TranslationUnit base, ChangedHeaders headers) throws MustCompile {
         // A reused object keeps kbuild's list of its dependencies, so that list must still be right.
         if (!files.equals(base.files)) {
             throw new MustCompile("includes other files");

@@ -218,13 +218,13 @@ class RebuildTest {
 
     @Test
     void theArchitecturesOwnFilesAreOnlyCompiledUnlessABuildRunsThem() {
-        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c")).allMatch(KernelJobs::isOnlyKernelCode);
+        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c")).allMatch(SeriesVersions::isOnlyKernelCode);
         assertThat(List.of(
                         "arch/arm64/kernel/asm-offsets.c",
                         "arch/arm64/kernel/pi/relacheck.c",
                         "arch/arm64/kernel/vdso/vgettimeofday.c",
                         "arch/arm64/kvm/hyp/nvhe/gen-hyprel.c"))
-                .noneMatch(KernelJobs::isOnlyKernelCode);
+                .noneMatch(SeriesVersions::isOnlyKernelCode);
     }
 
     @Test

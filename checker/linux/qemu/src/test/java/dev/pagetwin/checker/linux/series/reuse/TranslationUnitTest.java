@@ -44,7 +44,7 @@ class TranslationUnitTest {
     }
 
     private MovedLines compare(String example) throws MustCompile {
-        return unit(after(example)).requireOnlyMovedSince(unit(before(example)), headers);
+        return unit(after(example)).requireSameCodeAs(unit(before(example)), headers);
     }
 
     @ParameterizedTest

@@ -24,12 +24,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * a distribution's. Options are named with their prefix {@code CONFIG_}.
  *
  * @param debug the kernel's debug checks to switch on
- * @param origin the name of the user's file, for messages
- * @param user the value of each option in that file, in the file's order. The order matters: of several options in one
+ * @param nameForMessages the name of the user's file, for messages
+ * @param userValues the value of each option in that file, in the file's order. The order matters: of several options in one
  *     Kconfig choice, the last wins
- * @param full whether the user gave a whole .config and not a fragment
+ * @param isFullConfig whether the user gave a whole .config and not a fragment
  */
-public record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug) {
+public record ConfigRequest(String nameForMessages, Map<String, String> userValues, boolean isFullConfig, DebugOptions debug) {
     /** {@code --config android} selects pagetwin's Android fragment. A file of that name needs {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
@@ -115,14 +115,14 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
 
     /** Returns a copy in which these options are removed from the user's options. */
     public ConfigRequest without(Set<String> options) {
-        Map<String, String> remaining = new LinkedHashMap<>(user);
+        Map<String, String> remaining = new LinkedHashMap<>(userValues);
         options.forEach(remaining::remove);
-        return new ConfigRequest(origin, remaining, full, debug);
+        return new ConfigRequest(nameForMessages, remaining, isFullConfig, debug);
     }
 
     /** Whether the user's fragment decides this option. */
     public boolean isSetByFragment(String option) {
-        return !full && user.containsKey(option);
+        return !isFullConfig && userValues.containsKey(option);
     }
 
     /** Returns the options without which pagetwin cannot test the kernel. */
@@ -135,7 +135,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     /** Returns the input for Kconfig, in the format of a .config, with the options in {@code extra} switched on. */
     public String text(Collection<String> extra) {
         Map<String, String> defaults = parse("default config", KernelConfig.defaultFragment());
-        Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
+        Map<String, String> values = isFullConfig ? adaptFull(defaults) : addFragment(defaults);
         Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> putLast(values, option, "y"));
         StringBuilder text = new StringBuilder();
         values.forEach((option, value) ->
@@ -149,11 +149,11 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         // gives the partition parsers a prompt, so that they are left out.
         values.put("CONFIG_PARTITION_ADVANCED", "y");
         // The default config has 39-bit virtual addresses, which exist only with 4K pages.
-        if ("y".equals(user.get("CONFIG_ARM64_16K_PAGES")) || "y".equals(user.get("CONFIG_ARM64_64K_PAGES"))) {
+        if ("y".equals(userValues.get("CONFIG_ARM64_16K_PAGES")) || "y".equals(userValues.get("CONFIG_ARM64_64K_PAGES"))) {
             values.remove("CONFIG_ARM64_VA_BITS_39");
             values.put("CONFIG_ARM64_VA_BITS_48", "y");
         }
-        user.forEach((option, value) -> putLast(values, option, value));
+        userValues.forEach((option, value) -> putLast(values, option, value));
         return values;
     }
 
@@ -162,7 +162,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
      * modules are not built.
      */
     private Map<String, String> adaptFull(Map<String, String> defaults) {
-        Map<String, String> values = new LinkedHashMap<>(user);
+        Map<String, String> values = new LinkedHashMap<>(userValues);
         values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);
         ADDED_TO_FULL_CONFIG.forEach(option -> values.put(option, "y"));
         // pagetwin passes its own flags for debug information.

@@ -46,7 +46,7 @@ public record ObjectSets(Path directory) {
      * Returns the set from which a series starts if it changes headers. It is a copy of a base set, in which the
      * objects that the change cannot affect are marked as up to date.
      */
-    public ObjectSet headers() {
+    public ObjectSet headerSet() {
         return named("headers");
     }
 
@@ -104,7 +104,7 @@ public record ObjectSets(Path directory) {
      *   <li>The kernel comes out the same as from a new copy.
      * </ul>
      *
-     * @param original a base set, or the set {@link #headers}
+     * @param original a base set, or the set {@link #headerSet}
      * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run
      * @param changed the files in which the series differs from the base
      * @throws IOException if a file cannot be accessed

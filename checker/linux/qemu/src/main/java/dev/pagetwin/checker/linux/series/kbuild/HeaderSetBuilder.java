@@ -39,7 +39,7 @@ import java.util.regex.Pattern;
  * <p>The set is kept for later runs with the same base and the same headers. It is marked as valid only at the very
  * end, so a killed run leaves nothing to repair.
  */
-record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs versions, Workspace workspace) {
+record HeaderSetBuilder(SeriesWorkspace seriesWorkspace, SeriesVersions versions, Workspace workspace) {
     /**
      * Matches the files that cannot alter the config: C, header and assembly files outside {@code scripts/}, the
      * Makefiles of ordinary subdirectories, and MAINTAINERS.
@@ -81,7 +81,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs versions, Works
         if (headers.isEmpty()) {
             return Optional.empty();
         }
-        ObjectSet headerSet = workspace.sets().headers();
+        ObjectSet headerSet = workspace.sets().headerSet();
         // The set remembers a digest of the base and the headers for which it was last prepared.
         String baseAndHeaders = Digest.of(baseSet.lastBuiltKey(), headers.toString());
         boolean isAlreadyPrepared = headerSet.get(State.HEADERS).equals(baseAndHeaders);
@@ -117,7 +117,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs versions, Works
      */
     private void refreshUnaffectedObjects(Map<String, Overlay.Entry> headers) throws IOException {
         // Put the base's sources and config into the workspace, and preprocess with the old headers.
-        KernelJobs.KernelJob baseJob = seriesWorkspace.baseJob();
+        SeriesVersions.KernelJob baseJob = seriesWorkspace.baseJob();
         Make make = seriesWorkspace
                 .configure(baseJob, /* filesWithoutPch= */ Set.of())
                 .make();
@@ -147,7 +147,7 @@ record HeaderObjects(SeriesWorkspace seriesWorkspace, KernelJobs versions, Works
     private void copyIntoSources(Map<String, Overlay.Entry> headers, BuildProgress progress) throws IOException {
         Overlay withHeaders = new Overlay(new TreeMap<>(versions.series().base().files()));
         withHeaders.files().putAll(headers);
-        Snapshot sources = versions.disk().withOverlay(withHeaders);
+        Snapshot sources = versions.userFiles().withOverlay(withHeaders);
         new SourceCopy(workspace, progress).sync(sources, /* filesWithoutPch= */ Set.of());
     }
 

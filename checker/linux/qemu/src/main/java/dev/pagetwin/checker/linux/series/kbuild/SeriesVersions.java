@@ -27,11 +27,11 @@ import java.util.regex.Pattern;
  *
  * @param tree the directory of the user's tree
  * @param release the release of Linux, such as {@code 6.12}
- * @param disk the files of the user's tree, without any overlay
+ * @param userFiles the files of the user's tree, without any overlay
  * @param otherKeyInputs whatever else affects the built kernel and so belongs in the cache key, such as the compiler
  */
-record KernelJobs(
-        Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String otherKeyInputs) {
+record SeriesVersions(
+        Path tree, Snapshot userFiles, String release, Series series, ConfigRequest config, String otherKeyInputs) {
     /**
      * Matches the C files that are known not to be host code, such as those in {@code mm/}. All other files, including
      * all headers, count as host code, since a helper program may use them.
@@ -87,13 +87,13 @@ record KernelJobs(
     String hostCodeDigest(KernelJob base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
-            parts.addAll(digestsOfHostCode(patch.after()));
+            parts.addAll(changedHostFileDigests(patch.after()));
         }
         return Digest.of(parts.toString());
     }
 
     /** Returns a digest of each file of host code in which a version differs from the base. */
-    List<String> digestsOfHostCode(Overlay version) throws IOException {
+    List<String> changedHostFileDigests(Overlay version) throws IOException {
         List<String> digests = new ArrayList<>();
         for (String path : changedFiles(version)) {
             if (!isOnlyKernelCode(path)) {
@@ -143,7 +143,7 @@ record KernelJobs(
         Set<String> addedLater = readKconfig(series.patched()).addedSince(kconfig);
         ConfigRequest request = config.without(addedLater);
 
-        Snapshot sources = disk.withOverlay(version);
+        Snapshot sources = userFiles.withOverlay(version);
         String configText = request.text(/* extra= */ List.of());
         String key = Digest.of(sources.digest(), configText, hostCodeDigest, otherKeyInputs);
         return new KernelJob(sources, request, changedCFiles, addedOptions, name, key);
@@ -157,6 +157,6 @@ record KernelJobs(
     private String jobName(String withSeries) {
         String debugOptions =
                 config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();
-        return "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
+        return "Linux " + release + " from " + tree + withSeries + ", " + config.nameForMessages() + debugOptions;
     }
 }
