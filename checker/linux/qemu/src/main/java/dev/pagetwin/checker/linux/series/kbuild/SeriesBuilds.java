@@ -64,8 +64,8 @@ final class SeriesBuilds {
         // A kernel's cache key also covers the scripts that extract its struct layouts, and the options as the user
         // wrote them: two lists of options may give the same .config, and yet different messages to the user.
         String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.userValues();
-        SeriesVersions jobs = new SeriesVersions(tree, disk, release, series, config, otherKeyInputs);
-        seriesWorkspace = new SeriesWorkspace(workspace, jobs, tools, toolsDigest, progress);
+        SeriesVersions versions = new SeriesVersions(tree, disk, release, series, config, otherKeyInputs);
+        seriesWorkspace = new SeriesWorkspace(workspace, versions, tools, toolsDigest, progress);
         compiler = new KernelCompiler(seriesWorkspace, tools, progress);
     }
 

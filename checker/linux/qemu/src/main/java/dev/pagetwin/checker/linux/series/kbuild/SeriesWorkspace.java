@@ -75,15 +75,16 @@ final class SeriesWorkspace {
         void run() throws IOException;
     }
 
-    SeriesWorkspace(Workspace workspace, SeriesVersions jobs, Toolchain tools, String toolsDigest, BuildProgress progress)
+    SeriesWorkspace(
+            Workspace workspace, SeriesVersions versions, Toolchain tools, String toolsDigest, BuildProgress progress)
             throws IOException {
         this.workspace = workspace;
-        this.versions = jobs;
+        this.versions = versions;
         this.tools = tools;
         this.toolsDigest = toolsDigest;
         this.progress = progress;
-        this.baseJob = jobs.jobForBase();
-        this.hostCodeDigest = jobs.hostCodeDigest(baseJob);
+        this.baseJob = versions.jobForBase();
+        this.hostCodeDigest = versions.hostCodeDigest(baseJob);
     }
 
     Workspace workspace() {

@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param debug the kernel's debug checks to switch on
  * @param nameForMessages the name of the user's file, for messages
- * @param userValues the value of each option in that file, in the file's order. The order matters: of several options in one
- *     Kconfig choice, the last wins
+ * @param userValues the value of each option in that file, in the file's order. The order matters: of several options
+ *     in one Kconfig choice, the last wins
  * @param isFullConfig whether the user gave a whole .config and not a fragment
  */
 public record ConfigRequest(String nameForMessages, Map<String, String> userValues, boolean isFullConfig, DebugOptions debug) {
@@ -54,7 +54,7 @@ public record ConfigRequest(String nameForMessages, Map<String, String> userValu
      */
     public static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
-            return new ConfigRequest("default config", Map.of(), /* full= */ false, debug);
+            return new ConfigRequest("default config", Map.of(), /* isFullConfig= */ false, debug);
         }
         try {
             String text = file.equals(ANDROID) ? KernelConfig.android() : new String(Files.readAllBytes(file), UTF_8);
