@@ -48,7 +48,7 @@ record Conditionals(List<Arm> arms) {
         Truth earlierArmBuilt = Truth.NO;
         List<Formula> negatedEarlierConditions = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
-            Formula condition = Formula.parse(arm.condition(), /* expectedValue= */ true);
+            Formula condition = Formula.parse(arm.condition(), /* asWritten= */ true);
             Truth conditionHolds = condition.evaluate(options);
             boolean hasCode = !linesWithCode.get(arm.first(), arm.last()).isEmpty();
             Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(conditionHolds);
@@ -59,7 +59,7 @@ record Conditionals(List<Arm> arms) {
             Reason whyLeftOut = whyLeftOut(new Formula.All(requirements), options, earlierArmBuilt == Truth.YES);
             arms.add(new Arm(arm.first(), arm.last(), built, whyLeftOut));
 
-            Formula negatedCondition = Formula.parse(arm.condition(), /* expectedValue= */ false);
+            Formula negatedCondition = Formula.parse(arm.condition(), /* asWritten= */ false);
             negatedEarlierConditions.add(negatedCondition);
             // A header is compiled both as C and as assembly. So if this arm tests __ASSEMBLY__, a later arm may be
             // built as well as this one.

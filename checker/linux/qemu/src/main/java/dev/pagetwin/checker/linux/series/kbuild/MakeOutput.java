@@ -35,10 +35,12 @@ record MakeOutput(String text, int status) {
     /** kbuild's line for an object, such as {@code CC mm/rmap.o}. The group is the path without the suffix. */
     private static final Pattern STARTED = Pattern.compile("(?m)^  (?:CC|AS) +(\\S+/\\S+)\\.o$");
     /** The lines that are left out when we show an error. */
-    private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+" // progress: "  CC  mm/rmap.o"
-            + "|#.*" // a comment
-            + "|" // a blank line
-            + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)"); // make's summaries
+    private static final Pattern CHATTER = Pattern.compile(String.join(
+            "|",
+            "  [A-Z][A-Z0-9_]+ +\\S+", // progress: "  CC  mm/rmap.o"
+            "#.*", // a comment
+            "", // an empty line
+            "make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)")); // make's summaries
 
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
     /**
@@ -48,13 +50,20 @@ record MakeOutput(String text, int status) {
     private static final Pattern SOURCE_ERROR =
             Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
 
-    /** A line that reports a problem of the host. */
-    private static final Pattern HOST_ERROR = Pattern.compile("(?m)^(bwrap: " // any message of the sandbox, bubblewrap
-            + "|(?![ \\d]*\\|).*(" // or one of the texts below, except in source code that gcc quotes: "  12 | ..."
-            + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
-            + "|error while loading shared libraries|Killed signal)"
-            + "|out of memory allocating"
-            + "|] (Killed|Terminated)$)).*");
+    /** The texts with which a tool or make reports a problem of the host. */
+    private static final String HOST_PROBLEMS = String.join(
+            "|",
+            ": (No space left on device|Disk quota exceeded|Cannot allocate memory)",
+            ": (internal compiler error|error while loading shared libraries|Killed signal)",
+            "out of memory allocating",
+            "] (Killed|Terminated)$");
+
+    /** Rules out a line of source code that gcc quotes, such as {@code 12 | int x;}, which may contain any text. */
+    private static final String NOT_QUOTED_SOURCE = "(?![ \\d]*\\|)";
+
+    /** A line that has one of the {@link #HOST_PROBLEMS}, or that comes from the sandbox, bubblewrap. */
+    private static final Pattern HOST_ERROR =
+            Pattern.compile("(?m)^(bwrap: |" + NOT_QUOTED_SOURCE + ".*(" + HOST_PROBLEMS + ")).*");
 
     /** The number of lines after which no further error is shown. An error in a header repeats in every file. */
     private static final int ENOUGH_LINES = 40;

@@ -21,12 +21,12 @@ import java.util.stream.Stream;
  * Runs {@code gcc -E} on kernel sources, and caches the output. {@link HeaderComparison} compares the output from
  * before and after a change to headers, to find the object files that need not be compiled again.
  *
- * <p>Most C files start with the same large set of headers, the {@link CommonHeaders}, which would be most of each
- * file's output. These headers have a few <em>variants</em>, which differ in their compiler options. So the work has
- * two steps:
+ * <p>Most C files start with the same large set of headers, which would be most of each file's output. What these
+ * headers expand to depends on the compiler options. A <em>variant</em> is the headers with one set of options, given
+ * as a {@link CommonHeaders}. Many files share a variant, so the work has two steps:
  *
  * <ol>
- *   <li>{@link #runOnCommonHeaders} preprocesses each variant once, and caches its code and its macro definitions.
+ *   <li>{@link #runOnCommonHeaders} preprocesses each variant, and caches its code and its macro definitions.
  *   <li>{@link #runOnSources} preprocesses each C file with only those macro definitions in place of the common
  *       headers. The file's output then lacks the code of the common headers.
  * </ol>
@@ -40,7 +40,10 @@ record Preprocessor(Make make, Path directory, String versionKey) {
     /** Where gcc writes, relative to make's output directory. Complete files are then moved into the cache. */
     private static final String UNFINISHED = ".preprocessing/";
 
-    /** Keeps warnings from failing the run, and gives {@code __COUNTER__} a fixed value. */
+    /**
+     * Keeps warnings from failing the run, and gives {@code __COUNTER__} a fixed value. As in the real build, gcc does
+     * not track through which macros a token came.
+     */
     private static final String OPTIONS = " -Wno-error -ftrack-macro-expansion=0 -D__COUNTER__=" + Preprocessed.COUNTER;
 
     private static final Pattern WARNING = Pattern.compile("warning: .*");
@@ -48,8 +51,14 @@ record Preprocessor(Make make, Path directory, String versionKey) {
     /** The output of gcc. The file name and line number are stripped from each warning. */
     record PreprocessorOutput(String code, List<String> warnings) {}
 
-    private String key(CommonHeaders common) {
+    /** Returns the key under which a variant's code is cached. */
+    private String codeKey(CommonHeaders common) {
         return Digest.of(versionKey, common.toString());
+    }
+
+    /** Returns the key under which a variant's macro definitions are cached. */
+    private String macrosKey(CommonHeaders common) {
+        return codeKey(common) + ".macros";
     }
 
     /** Returns the distinct variants of the common headers that these commands use. */
@@ -65,9 +74,9 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         List<String> shellCommands = new ArrayList<>();
         for (CommonHeaders common : variants(commands)) {
             String command = common.compiler() + " " + common.includes() + " -x c /dev/null";
-            addUnlessCached(shellCommands, command, key(common));
+            addUnlessCached(shellCommands, command, codeKey(common));
             // With -dM, gcc prints the macro definitions instead of the code.
-            addUnlessCached(shellCommands, command + " -dM", key(common) + ".macros");
+            addUnlessCached(shellCommands, command + " -dM", macrosKey(common));
         }
         runAndCacheOutputs(shellCommands, "reading the common headers");
     }
@@ -77,28 +86,39 @@ record Preprocessor(Make make, Path directory, String versionKey) {
         List<CompileCommand> uncached = commands.stream()
                 .filter(command -> !Files.exists(cachedOutput(command.key())))
                 .toList();
-        // First turn the macros of each variant into a precompiled header, which gcc loads quickly.
-        List<String> precompile = new ArrayList<>();
-        for (CommonHeaders common : variants(uncached)) {
-            Path macros = cachedOutput(key(common) + ".macros");
-            if (Files.exists(macros)) {
-                Files.copy(macros, createUnfinishedDirectory().resolve(macroHeader(common)));
-                precompile.add(common.compiler() + OPTIONS + " -w " + UNFINISHED + macroHeader(common));
-            }
-        }
-        make.runInParallel(precompile, "reading the common headers");
-        // Then preprocess the C files.
+        precompileMacros(variants(uncached));
         List<String> shellCommands = new ArrayList<>();
         for (CompileCommand command : uncached) {
-            CommonHeaders common = command.common();
-            // If the file uses no common headers, its arguments are the whole command, including the compiler.
-            // -dU makes gcc print the macros that the file uses. ChangedMacros reads that list.
-            String compilerWithMacros = common == null
-                    ? ""
-                    : common.compiler() + " -dU -fpch-preprocess -include " + UNFINISHED + macroHeader(common) + " ";
-            addUnlessCached(shellCommands, compilerWithMacros + command.arguments(), command.key());
+            addUnlessCached(shellCommands, withMacrosInsteadOfCommonHeaders(command), command.key());
         }
         runAndCacheOutputs(shellCommands, "finding the users of the changed headers");
+    }
+
+    /** Turns the macro definitions of each variant into a precompiled header, which gcc loads quickly. */
+    private void precompileMacros(List<CommonHeaders> variants) throws IOException {
+        List<String> shellCommands = new ArrayList<>();
+        for (CommonHeaders common : variants) {
+            Path macros = cachedOutput(macrosKey(common));
+            // The file is missing if gcc has failed on this variant. Then gcc fails on the variant's C files too.
+            if (Files.exists(macros)) {
+                Files.copy(macros, createUnfinishedDirectory().resolve(macroHeader(common)));
+                // Given a header X.h, gcc writes X.h.gch beside it, and later loads that in its place.
+                shellCommands.add(common.compiler() + OPTIONS + " -w " + UNFINISHED + macroHeader(common));
+            }
+        }
+        make.runInParallel(shellCommands, "reading the common headers");
+    }
+
+    /** Returns the gcc command for a C file, changed to include only the macros of its common headers. */
+    private static String withMacrosInsteadOfCommonHeaders(CompileCommand command) {
+        CommonHeaders common = command.common();
+        if (common == null) {
+            // There is nothing to replace. For such a file, the arguments are the whole command, starting with gcc.
+            return command.arguments();
+        }
+        // -dU makes gcc print the macros that the file uses. ChangedMacros reads that list.
+        String includeMacros = " -dU -fpch-preprocess -include " + UNFINISHED + macroHeader(common);
+        return common.compiler() + includeMacros + " " + command.arguments();
     }
 
     /**
@@ -151,29 +171,35 @@ record Preprocessor(Make make, Path directory, String versionKey) {
     void keepOnly(List<CompileCommand> commands) throws IOException {
         Set<String> keys = new HashSet<>();
         commands.forEach(command -> keys.add(command.key()));
-        variants(commands).forEach(common -> keys.add(key(common)));
+        variants(commands).forEach(common -> keys.add(codeKey(common)));
+        // The .i files go first, so that even after an interruption each .i file has its .err file.
         for (String suffix : List.of(".i", ".err")) {
             for (Path file : Directories.filesBelow(directory)) {
-                // A file's key is its name up to the first dot.
-                if (file.toString().endsWith(suffix)
-                        && !keys.contains(Directories.name(file).split("\\.")[0])) {
+                if (file.toString().endsWith(suffix) && !keys.contains(nameWithoutSuffixes(file))) {
                     Files.delete(file);
                 }
             }
         }
     }
 
+    /** Returns KEY for both {@code KEY.i} and {@code KEY.macros.i}, so a variant's macros are kept with its code. */
+    private static String nameWithoutSuffixes(Path file) {
+        return Directories.name(file).split("\\.")[0];
+    }
+
+    /** Returns the preprocessed code of a command's C file. */
     PreprocessorOutput read(CompileCommand command) throws MustCompile {
         return read(command.key());
     }
 
+    /** Returns the preprocessed code of a variant. */
     PreprocessorOutput read(CommonHeaders common) throws MustCompile {
-        return read(key(common));
+        return read(codeKey(common));
     }
 
-    /** Returns the definitions of all macros at the end of the common headers. */
+    /** Returns the definitions of all macros at the end of a variant. */
     String macros(CommonHeaders common) throws MustCompile {
-        return read(key(common) + ".macros").code();
+        return read(macrosKey(common)).code();
     }
 
     /** Reads a cached output. If gcc gave none, throws {@link MustCompile}: the object file cannot be reused. */

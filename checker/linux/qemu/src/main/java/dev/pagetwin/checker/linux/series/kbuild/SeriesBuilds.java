@@ -28,13 +28,16 @@ import java.util.regex.Pattern;
  *       directory. A patched version starts from a copy of the base's objects, so the base is built first.
  *   <li>Let {@link KernelCompiler} compile what is out of date, and store the kernel in the cache.
  * </ol>
+ *
+ * <p>This class decides what to build. {@link SeriesWorkspace} puts a version into the workspace, and {@link Workspace}
+ * only knows the workspace's files and directories.
  */
 final class SeriesBuilds {
     /** The start of the top Makefile. The groups are the two numbers of the release, such as 6 and 12. */
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
 
-    /** The releases before 6.1, which are not supported. */
-    private static final Pattern TOO_OLD_RELEASE = Pattern.compile("[0-5]\\..*|6\\.0");
+    /** Linux 6.1 is the oldest release that is supported. */
+    private static final Pattern RELEASE_BEFORE_6_1 = Pattern.compile("[0-5]\\..*|6\\.0");
 
     private final BuildCache cache;
     private final BuildProgress progress;
@@ -58,15 +61,26 @@ final class SeriesBuilds {
         }
         progress.reportPhase("reading the tree");
         String toolsDigest = digestOfTools(tools, cache);
-        // This directory remembers the digests of the tree's files between runs.
-        Path digestIndex = cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString()));
-        Snapshot disk = new Snapshot(tree, digestIndex, progress);
-        // A kernel's cache key also covers the scripts that extract its struct layouts, and the options as the user
-        // wrote them: two lists of options may give the same .config, and yet different messages to the user.
-        String otherKeyInputs = toolsDigest + LayoutScript.sourceText() + config.userValues();
-        SeriesVersions versions = new SeriesVersions(tree, disk, release, series, config, otherKeyInputs);
+        Snapshot disk = readTree(tree, cache, progress);
+        SeriesVersions versions =
+                new SeriesVersions(tree, disk, release, series, config, otherKeyInputs(toolsDigest, config));
         seriesWorkspace = new SeriesWorkspace(workspace, versions, tools, toolsDigest, progress);
         compiler = new KernelCompiler(seriesWorkspace, tools, progress);
+    }
+
+    /** Returns the files of the user's tree as they are on disk. The cache remembers their digests between runs. */
+    private static Snapshot readTree(Path tree, BuildCache cache, BuildProgress progress) throws IOException {
+        Path rememberedDigests = cache.lease(BuildCache.Kind.INDEXES, Digest.of(tree.toString()));
+        return new Snapshot(tree, rememberedDigests, progress);
+    }
+
+    /**
+     * Returns what a cached kernel depends on, besides its sources and the input for Kconfig. The cache stores more
+     * than the kernel: its struct layouts, which depend on the script that extracts them, and remarks about its config,
+     * which depend on what the user asked for.
+     */
+    private static String otherKeyInputs(String toolsDigest, ConfigRequest config) throws IOException {
+        return toolsDigest + LayoutScript.sourceText() + config.userValues();
     }
 
     /** Returns a digest of the compiler, linker, options and wrapper scripts. Objects are reused only with the same. */
@@ -93,7 +107,7 @@ final class SeriesBuilds {
                     tree + ": is not the top of a Linux source tree: no Makefile has VERSION and PATCHLEVEL");
         }
         String release = matcher.group(1) + "." + matcher.group(2);
-        if (TOO_OLD_RELEASE.matcher(release).matches()) {
+        if (RELEASE_BEFORE_6_1.matcher(release).matches()) {
             throw new BadInput(tree + ": found Linux " + release + ", expected 6.1 or newer");
         }
         return release;
@@ -112,10 +126,11 @@ final class SeriesBuilds {
     Build build(Overlay version) throws IOException {
         KernelJob job = seriesWorkspace.jobFor(version);
         Path kernel = seriesWorkspace.kernelDirectory(job);
-        // Stays 0 if the kernel comes from the cache.
+        // The lambda stores its count here. The count stays 0 if the kernel comes from the cache.
         AtomicInteger compiledFiles = new AtomicInteger();
         seriesWorkspace.runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), () -> {
-            buildBaseIfNeededAndActivate(version);
+            buildBaseIfNeededFor(version);
+            seriesWorkspace.activateObjectsFor(version);
             compiledFiles.set(compiler.compile(job));
         });
         return CachedKernel.read(kernel, compiledFiles.get());
@@ -139,13 +154,16 @@ final class SeriesBuilds {
 
     /** Compiles some files of the patched kernel again, and stores the new vmlinux and the sources in {@code info}. */
     private void buildDebugInfo(KernelJob job, List<String> files, DebugInfo info) throws IOException {
-        buildBaseIfNeededAndActivate(series.patched());
+        buildBaseIfNeededFor(series.patched());
+        seriesWorkspace.activateObjectsFor(series.patched());
         boolean objectsAreUpToDate = workspace.activeSet().lastBuiltKey().equals(job.key());
         if (!objectsAreUpToDate) {
             compiler.compile(job);
         }
         workspace.activateScratchCopy(workspace.activeSet());
-        Make make = seriesWorkspace.configure(job, job.changedCFiles()).make();
+        Make make = seriesWorkspace
+                .configure(job, /* filesWithoutPch= */ job.changedCFiles())
+                .make();
         make.addDebugInfo(files.stream().filter(compiler::hasObject).toList());
         info.store(workspace.objects(), job.sources());
     }
@@ -169,24 +187,16 @@ final class SeriesBuilds {
         return files;
     }
 
-    /**
-     * Activates the objects for a version. A patched version starts from a copy of the base's objects, so the base is
-     * built first, unless it is built already or is known not to compile.
-     */
-    private void buildBaseIfNeededAndActivate(Overlay version) throws IOException {
-        if (!version.equals(series.base()) && !compiler.isBaseBroken() && !seriesWorkspace.hasBaseObjects()) {
-            rebuildBase();
+    /** Builds the base if {@code version} is a patched version, which starts from a copy of the base's objects. */
+    private void buildBaseIfNeededFor(Overlay version) throws IOException {
+        if (version.equals(series.base()) || compiler.isBaseBroken() || seriesWorkspace.hasBaseObjects()) {
+            return;
         }
-        seriesWorkspace.activateObjectsFor(version);
-    }
-
-    /** Brings the base's objects up to date. A compile error in the base is ignored. */
-    private void rebuildBase() throws IOException {
         try {
             seriesWorkspace.activateObjectsFor(series.base());
             compiler.compile(seriesWorkspace.baseJob());
-        } catch (BadInput e) {
-            // The series may fix the error, so go on to build it. checkStop() throws if the user has asked to stop.
+        } catch (BadInput errorInBase) {
+            // The series may fix that error. So go on to build the series, unless the user has asked to stop.
             progress.checkStop();
         }
     }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.SeriesVersions.KernelJob;
+import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.files.ObjectSet;
 import dev.pagetwin.checker.linux.series.kbuild.files.StateFiles;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
@@ -46,16 +47,16 @@ final class SeriesWorkspace {
     private final KernelJob baseJob;
 
     /**
-     * A digest of the Makefiles, scripts and programs that a build of this series may run on the host. Two series share
-     * objects only if it is the same.
+     * A digest of this series' <em>host code</em>: the Makefiles, scripts and programs that its build may run on this
+     * machine. Two series share objects only if it is the same.
      */
     private final String hostCodeDigest;
 
-    /** The files that {@link #editedInBase()} returns. */
+    /** The files that have changed in the base since an earlier run built it. {@link #configure} finds them. */
     private final Set<String> editedInBase = new TreeSet<>();
 
-    /** The cached result of {@link #checkHostTools()}; null before the first call. */
-    private @Nullable Toolchain checkedTools;
+    /** The result of {@link #toolsWithHostTools()}; null before the first call. */
+    private @Nullable Toolchain toolsWithHostTools;
 
     /**
      * A version whose sources and config are in the workspace, ready for make.
@@ -63,8 +64,8 @@ final class SeriesWorkspace {
      * @param make runs make on that version
      * @param notes remarks about the config, to be shown to the user
      * @param edited the files that were changed, added or deleted since make last ran on the active objects
-     * @param hasSameBuildRules whether the kernel consists of the same object files as in that last run: .config is
-     *     unchanged, and no file was deleted
+     * @param hasSameBuildRules whether .config is unchanged and no file was deleted since that run. Makefiles are not
+     *     compared: a changed Makefile shows only in {@code edited}
      */
     record ConfiguredVersion(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
 
@@ -99,7 +100,7 @@ final class SeriesWorkspace {
         return baseJob;
     }
 
-    /** Returns the base's files that {@link #configure} found changed since an earlier run built the base's objects. */
+    /** Returns the files that have changed in the base since an earlier run built it, as by the user's edits. */
     Set<String> editedInBase() {
         return editedInBase;
     }
@@ -145,7 +146,7 @@ final class SeriesWorkspace {
     void runOnScratchObjects(BooleanSupplier isCached, LockedWork work) throws IOException {
         runLockedUnlessCached(isCached, () -> {
             // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
-            checkHostTools();
+            toolsWithHostTools(); // throws if one is missing
             workspace.activateScratchCopy(baseObjects());
             work.run();
         });
@@ -170,11 +171,11 @@ final class SeriesWorkspace {
                 ? new HeaderSetBuilder(this, versions, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
-            // These objects suit only this version's headers, so the key must change when a header changes. It does:
-            // every changed header counts as host code, since a program that the build runs may include it.
-            String key =
-                    Digest.of(hostCodeDigest, versions.changedHostFileDigests(version).toString());
-            workspace.activateSeries(adaptedToHeaders.get(), key, versions.changedFiles(version));
+            // These objects suit only this version's headers. So only a version with the same changes to host code,
+            // which includes all headers, may take them over.
+            List<String> changesToHostCode = versions.changedHostFileDigests(version);
+            String hostCodeOfVersion = Digest.of(hostCodeDigest, changesToHostCode.toString());
+            workspace.activateSeries(adaptedToHeaders.get(), hostCodeOfVersion, versions.changedFiles(version));
         } else {
             workspace.activateSeries(baseObjects(), hostCodeDigest, versions.changedFiles(version));
         }
@@ -193,9 +194,10 @@ final class SeriesWorkspace {
         return baseObjects().lastBuiltKey().equals(baseJob.key());
     }
 
-    /** Returns the text of the config options that the base requests from Kconfig. */
+    /** Returns the base's input for Kconfig, in the format of a .config. */
     private String baseConfigText() {
-        return baseJob.config().text(baseJob.addedOptions());
+        ConfigRequest request = baseJob.config();
+        return request.text(/* extra= */ baseJob.addedOptions());
     }
 
     /**
@@ -204,11 +206,12 @@ final class SeriesWorkspace {
      * @param filesWithoutPch the C files that are compiled exactly as kbuild asks, without the precompiled header
      */
     ConfiguredVersion configure(KernelJob job, Set<String> filesWithoutPch) throws IOException {
-        Make make = new Make(workspace, checkHostTools(), filesWithoutPch, progress);
+        Make make = new Make(workspace, toolsWithHostTools(), filesWithoutPch, progress);
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.reportPhase("copying sources");
         Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), filesWithoutPch);
-        if (job == baseJob) {
+        boolean isBase = job == baseJob;
+        if (isBase) {
             // The base may have far more or fewer files than the tree that was here before. So drop the workspace's
             // recorded size, and let the cache measure it again.
             workspace.cache().forgetSize(workspace.directory());
@@ -228,14 +231,14 @@ final class SeriesWorkspace {
     }
 
     /**
-     * Returns the toolchain, with access to the host tools that kbuild needs added to its sandbox. The first call
-     * checks that these tools are installed.
+     * Returns the toolchain, in a sandbox that also offers the tools of this machine that kbuild needs, such as make.
+     * Throws if one of them is not installed.
      */
-    private Toolchain checkHostTools() {
-        Toolchain checked = checkedTools;
+    private Toolchain toolsWithHostTools() {
+        Toolchain checked = toolsWithHostTools;
         if (checked == null) {
             checked = tools.withSandbox(HostTools.checkAndAddTo(tools.sandbox(), workspace.directory()));
-            checkedTools = checked;
+            toolsWithHostTools = checked;
         }
         return checked;
     }

@@ -55,16 +55,27 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         ObjectSet set = workspace.activeSet();
         SourceManifest atLastMake = SourceManifest.read(set.file(State.MANIFEST));
         set.markBuildIncomplete();
-        // That call has just written the set's file BUILT, so the file's modification time is the current time. The
-        // JVM's clock is not used, because it runs slightly ahead of the clock that gives the object files their times.
         boolean isNewSet = atLastMake.isEmpty();
-        long now = isNewSet
-                ? LONG_AGO
-                : Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
-        SourceManifest wanted = atLastMake.updatedTo(snapshot.digestByPath(), filesWithoutPch, now);
+        long timeOfChangedFiles = isNewSet ? LONG_AGO : timeOfMarking(set);
+        SourceManifest wanted = atLastMake.updatedTo(snapshot.digestByPath(), filesWithoutPch, timeOfChangedFiles);
         wanted.write(set.file(State.MANIFEST));
-        updateCopy(snapshot, wanted);
+        rewriteOutdatedFiles(snapshot, wanted);
+        // The copy now matches the set's manifest.
+        StateFiles.write(manifestOfCopy(), set.get(State.MANIFEST));
         return new TreeSet<>(wanted.pathsDifferingFrom(atLastMake));
+    }
+
+    /**
+     * Returns when {@link ObjectSet#markBuildIncomplete} emptied the set's record of its last build, in microseconds.
+     * Just after that call, this is the current time by the file system's clock, which also dates the object files. The
+     * JVM's clock would not do: it runs slightly ahead.
+     */
+    private static long timeOfMarking(ObjectSet set) throws IOException {
+        return Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
+    }
+
+    private Path manifestOfCopy() {
+        return workspace.directory().resolve("manifest");
     }
 
     /** Returns the paths that were changed, added or deleted in a snapshot since make last ran on a set. */
@@ -73,28 +84,31 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     }
 
     /** Writes and deletes files until the copy matches a snapshot, whose manifest is {@code wanted}. */
-    private void updateCopy(Snapshot snapshot, SourceManifest wanted) throws IOException {
-        Path manifestOfCopy = workspace.directory().resolve("manifest");
+    private void rewriteOutdatedFiles(Snapshot snapshot, SourceManifest wanted) throws IOException {
         TreeSet<String> outdated = new TreeSet<>();
-        for (String path : wanted.pathsDifferingFrom(SourceManifest.read(manifestOfCopy))) {
+        for (String path : wanted.pathsDifferingFrom(SourceManifest.read(manifestOfCopy()))) {
             if (wanted.contains(path)) {
                 requireNoClash(path, snapshot.digestByPath());
             }
             outdated.add(path);
         }
         // If this run is interrupted, the next run must rewrite these files.
-        SourceManifest.markUnknown(manifestOfCopy, outdated);
+        SourceManifest.markUnknown(manifestOfCopy(), outdated);
         Files.createDirectories(workspace.source());
-        // Delete the outdated files. In descending order, a/b is deleted before a.
-        for (String path : outdated.descendingSet()) {
-            boolean isDroppedFromSources = !wanted.contains(path);
-            if (workspace.source().resolve(path).toFile().exists() || isDroppedFromSources) {
+        deleteFiles(outdated, wanted);
+        copyFiles(outdated, snapshot, wanted);
+    }
+
+    /** Deletes these paths from the copy. */
+    private void deleteFiles(TreeSet<String> paths, SourceManifest wanted) throws IOException {
+        // In descending order, a/b is deleted before a.
+        for (String path : paths.descendingSet()) {
+            // A new file needs no deleting. An unwanted path always does, since exists() overlooks a dangling link.
+            boolean isNewFile = !workspace.source().resolve(path).toFile().exists() && wanted.contains(path);
+            if (!isNewFile) {
                 Directories.delete(resolveInside(path));
             }
         }
-        copyFiles(outdated, snapshot, wanted);
-        // sync() has stored the wanted manifest in the active set.
-        StateFiles.write(manifestOfCopy, workspace.activeSet().get(State.MANIFEST));
     }
 
     /** Writes those of the paths that {@code wanted} lists, each with the modification time that it has there. */
@@ -109,6 +123,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
             Path file = workspace.source().resolve(path).normalize();
             boolean isFirstInDirectory = createdDirectories.add(Directories.parent(file));
             if (isFirstInDirectory) {
+                // resolveInside() checks only the file's directory, so once is enough for all files in it.
                 Files.createDirectories(Directories.parent(resolveInside(path)));
             }
             write(file, snapshot.read(path));

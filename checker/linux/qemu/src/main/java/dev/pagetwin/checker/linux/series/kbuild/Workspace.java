@@ -31,7 +31,7 @@ import java.util.Set;
  */
 record Workspace(BuildCache cache, Path directory) {
     /** The most base sets that are kept. The oldest are deleted. */
-    private static final int MAX_CONFIGS = 4;
+    private static final int MAX_BASE_SETS = 4;
 
     Path source() {
         return directory.resolve("source");
@@ -110,9 +110,11 @@ record Workspace(BuildCache cache, Path directory) {
             } else {
                 clear(wanted);
             }
-            // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
-            for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
-                cache.discard(existing.get(i).directory());
+            List<ObjectSet> oldest = existing.stream()
+                    .skip(MAX_BASE_SETS - 1) // leave room for the new set
+                    .toList();
+            for (ObjectSet set : oldest) {
+                cache.discard(set.directory());
             }
         }
         wanted.set(State.REQUEST, requestedConfig);
@@ -120,8 +122,8 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /**
-     * Activates the objects for a patched kernel. They are a new copy of {@code original}, unless the objects of the
-     * previous series are just as good.
+     * Activates the objects for a patched kernel. They are a new copy of {@code original}, unless it is safe and saves
+     * work to keep the objects of the previous series. {@link ObjectSets#canKeepSeriesObjects} decides that.
      *
      * @param hostCodeDigest a digest of the Makefiles, scripts and host programs that the series' build may run
      * @param changed the files in which the series differs from the base
@@ -131,6 +133,7 @@ record Workspace(BuildCache cache, Path directory) {
         ObjectSet series = sets().series();
         if (!sets().canKeepSeriesObjects(original, hostCodeDigest, changed)) {
             copy(original, series);
+            // The next series compares its own digest with this one.
             series.set(State.LINEAGE, hostCodeDigest);
         }
         series.set(State.CHANGED, String.join("\n", changed));
@@ -177,8 +180,9 @@ record Workspace(BuildCache cache, Path directory) {
 
     /** Deletes a set that is about to be filled anew. */
     private void clear(ObjectSet set) throws IOException {
-        if (!Files.exists(set.objects())) {
-            // The workspace gains a set. Drop its recorded size, so that the cache measures it again.
+        boolean isAdditionalSet = !Files.exists(set.objects());
+        if (isAdditionalSet) {
+            // The workspace is about to grow. Drop its recorded size, so that the cache measures it again.
             cache.forgetSize(directory);
         }
         cache.discard(set.directory());

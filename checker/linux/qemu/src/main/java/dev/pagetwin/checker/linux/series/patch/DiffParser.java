@@ -24,12 +24,15 @@ final class DiffParser {
     private static final Pattern GIT_METADATA = Pattern.compile(
             "(old|new|new file|deleted file) mode |(rename|copy) (from|to) |(dis)?similarity index |index ");
 
+    /** git's hashes of an empty file, in SHA-1 and in SHA-256. */
+    private static final String EMPTY_FILE_HASHES = "e69de29|473a0f4";
+
     /**
-     * A line such as {@code index 1a2b3c4..5d6e7f8}, after which hunks must follow. The pattern does not match if the
-     * line has e69de29 or 473a0f4, git's hashes of an empty file in SHA-1 and SHA-256. Creating or deleting an empty
-     * file needs no hunk.
+     * A line such as {@code index 1a2b3c4..5d6e7f8}, with the hashes of a file's old and new contents, neither of which
+     * is that of an empty file. Hunks must follow such a line, whereas creating or deleting an empty file needs none.
      */
-    private static final Pattern CONTENT_INDEX = Pattern.compile("index (?!.*\\b(e69de29|473a0f4))");
+    private static final Pattern INDEX_OF_NONEMPTY_FILE =
+            Pattern.compile("index (?!.*\\b(" + EMPTY_FILE_HASHES + "))");
 
     /** The lines with which a file's changed contents may begin. */
     private static final Pattern CONTENT_START =
@@ -120,11 +123,14 @@ final class DiffParser {
         if (indent.isEmpty() || !startsDiff) {
             return;
         }
-        if (prose.isInMessage() && lines.anyRemainingStartsWith(PLUS_HEADER_WITH_DIRECTORY)) {
-            // An unindented diff follows later. So the indented diff is only a quotation in the commit message.
-            return;
+        if (!isQuotedInCommitMessage()) {
+            lines.removeIndentFromBlock(indent);
         }
-        lines.removeIndentFromBlock(indent);
+    }
+
+    /** Whether an indented diff is only a quotation: it is in the commit message, and an unindented diff follows. */
+    private boolean isQuotedInCommitMessage() {
+        return prose.isInMessage() && lines.anyRemainingStartsWith(PLUS_HEADER_WITH_DIRECTORY);
     }
 
     /**
@@ -138,7 +144,7 @@ final class DiffParser {
         // A header without metadata cannot be a rename or a change of mode, so changed contents must follow.
         boolean needsContent = !lines.currentStartsWith(GIT_METADATA);
         while (lines.currentStartsWith(GIT_METADATA)) {
-            needsContent |= lines.currentStartsWith(CONTENT_INDEX);
+            needsContent |= lines.currentStartsWith(INDEX_OF_NONEMPTY_FILE);
             acceptLine();
         }
         if (needsContent && !lines.currentStartsWith(CONTENT_START)) {
@@ -216,10 +222,10 @@ final class DiffParser {
             }
             acceptLine();
         }
-        // If lines are still missing, the text has ended within the hunk. An editor may have cut off empty context
-        // lines at the end, which GNU patch puts back. A context line counts as both old and new, so the counts must
-        // agree.
-        if (oldLinesLeft != newLinesLeft) {
+        // The text may end too early because an editor has cut off empty context lines, which GNU patch puts back. Each
+        // of them counts as both an old and a new line.
+        boolean mayLackOnlyContext = oldLinesLeft == newLinesLeft;
+        if (!mayLackOnlyContext) {
             throw lines.unexpected(expected);
         }
     }

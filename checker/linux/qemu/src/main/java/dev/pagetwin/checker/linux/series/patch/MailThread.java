@@ -15,17 +15,19 @@ import java.util.stream.IntStream;
  * Finds the latest version of each patch in one thread of mails, for {@link PatchSelection}.
  *
  * <p>An author may post a series several times. Each posting is a <em>revision</em>, which the tags in the subject
- * identify: RFC, v2, RESEND. This class goes through the patches by date. Each patch takes a <em>slot</em>, its
- * position in the series, and replaces the older patch in that slot. For example, {@code [PATCH v3 2/5]} takes slot 2,
- * and so replaces {@code [PATCH v2 2/5]}.
+ * identify: RFC, v2, RESEND. This class goes through the patches by date. Each patch takes a position in the series,
+ * and replaces the older patch there. For example, {@code [PATCH v3 2/5]} takes position 2, and so replaces {@code
+ * [PATCH v2 2/5]}.
  */
 final class MailThread {
-    /** A new unnumbered patch gets this slot plus its index in the thread, and so comes after all numbered patches. */
-    private static final int FIRST_UNNUMBERED_SLOT = 10_000;
+    /**
+     * A position beyond that of any numbered patch. Patches without a number go from here on, in the thread's order.
+     */
+    private static final int AFTER_NUMBERED_PATCHES = 10_000;
 
     /** The mails of this thread, in the order of the input. */
     private final List<PatchMail> mails;
-    /** The latest version of each patch so far, by its slot in the series. */
+    /** The latest version of each patch so far, by its position in the series. */
     private final SortedMap<Integer, PatchMail> chosen = new TreeMap<>();
 
     MailThread(List<PatchMail> mails) {
@@ -91,29 +93,30 @@ final class MailThread {
      * Adds a patch that is not part of a numbered series. The first rule that applies decides:
      *
      * <ol>
-     *   <li>If a chosen patch has the same title, the new patch takes its slot.
-     *   <li>If the new patch replies, directly or not, to chosen patches of earlier revisions, it takes the slot of the
-     *       nearest of them.
+     *   <li>If a chosen patch has the same title, the new patch takes its position.
+     *   <li>If the new patch replies, directly or not, to chosen patches of earlier revisions, it takes the position
+     *       of the nearest of them.
      *   <li>Otherwise all patches of earlier revisions are dropped, and the new patch goes to the end of the series.
      * </ol>
      */
     private void takeSingle(PatchMail patch) {
         SubjectLine subject = patch.subject();
-        Optional<Integer> slot = slotOf(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
-                .or(() -> slotOfSupersededAncestor(patch));
-        if (slot.isEmpty()) {
+        Optional<Integer> position = positionOf(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
+                .or(() -> positionOfSupersededAncestor(patch));
+        if (position.isEmpty()) {
             chosen.values().removeIf(mail -> supersedes(patch, mail));
         }
-        chosen.put(slot.orElse(FIRST_UNNUMBERED_SLOT + mails.indexOf(patch)), patch);
+        int endOfSeries = AFTER_NUMBERED_PATCHES + mails.indexOf(patch);
+        chosen.put(position.orElse(endOfSeries), patch);
     }
 
-    /** Returns the slot that the second rule of {@link #takeSingle} gives, or empty if that rule does not apply. */
-    private Optional<Integer> slotOfSupersededAncestor(PatchMail patch) {
+    /** Returns the position that the second rule of {@link #takeSingle} gives, or empty if that rule does not apply. */
+    private Optional<Integer> positionOfSupersededAncestor(PatchMail patch) {
         // The distance is 1 for the mail that the patch replies to, 2 for its parent.
         Optional<PatchMail> nearest = chosen.values().stream()
                 .filter(mail -> supersedes(patch, mail) && patch.hasAncestor(mail))
                 .min(Comparator.comparingInt(patch::distanceFrom));
-        return nearest.flatMap(ancestor -> slotOf(ancestor::equals));
+        return nearest.flatMap(ancestor -> positionOf(ancestor::equals));
     }
 
     /** Whether {@code patch} is of a later revision than {@code other}: it has a higher v number, or follows an RFC. */
@@ -121,8 +124,8 @@ final class MailThread {
         return patch.subject().revision().supersedes(other.subject().revision());
     }
 
-    /** Returns the slot of the first chosen patch that passes a test. */
-    private Optional<Integer> slotOf(Predicate<PatchMail> test) {
+    /** Returns the position of the first chosen patch that passes a test. */
+    private Optional<Integer> positionOf(Predicate<PatchMail> test) {
         return chosen.entrySet().stream()
                 .filter(entry -> test.test(entry.getValue()))
                 .map(Map.Entry::getKey)

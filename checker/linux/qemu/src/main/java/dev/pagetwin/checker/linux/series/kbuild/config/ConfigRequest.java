@@ -98,13 +98,13 @@ public record ConfigRequest(String nameForMessages, Map<String, String> userValu
         return values;
     }
 
-    /**
-     * Whether a line that sets no option is an error. Only blank lines and comments are allowed. A comment is an error
-     * too if it starts with {@code # CONFIG_NAME is not set} and has more text after that.
-     */
+    /** Whether a line that sets no option is an error. */
     private static boolean isMalformed(String line) {
-        boolean isBlankOrComment = line.isEmpty() || line.startsWith("#");
-        return UNSET.matcher(line).lookingAt() || !isBlankOrComment;
+        if (line.startsWith("#")) {
+            // A comment is fine, unless it starts like a setting, as in "# CONFIG_SWAP is not set yet".
+            return UNSET.matcher(line).lookingAt();
+        }
+        return !line.isEmpty();
     }
 
     /** Sets an option and moves it to the end of the map. */
@@ -158,8 +158,8 @@ public record ConfigRequest(String nameForMessages, Map<String, String> userValu
     }
 
     /**
-     * Returns the user's full config, adapted for pagetwin. A module that the default config needs is built in, because
-     * modules are not built.
+     * Returns the user's full config, adapted for pagetwin. pagetwin builds no modules. So if the user has made an
+     * option a module ({@code =m}), and pagetwin's default config names that option too, it is built in ({@code =y}).
      */
     private Map<String, String> adaptFull(Map<String, String> defaults) {
         Map<String, String> values = new LinkedHashMap<>(userValues);

@@ -17,7 +17,7 @@ public sealed interface Formula {
     /** True if the option or macro {@code name} is defined (for {@code on}), or undefined (for {@code !on}). */
     record Literal(String name, boolean on) implements Formula {}
 
-    /** A value that does not depend on options: false for 0, true for 1, and unknown for an unparsed expression. */
+    /** A value that no option changes: false for 0, true for 1, and unknown for a test such as {@code A > 2}. */
     record Opaque(Truth truth) implements Formula {}
 
     /** A conjunction. */
@@ -29,9 +29,9 @@ public sealed interface Formula {
     /**
      * Parses the tokens of a condition. Negations are pushed down to the literals.
      *
-     * @param expectedValue true to get the formula of the condition as it is written, false to get its negation
+     * @param asWritten true to get the formula of the condition as it is written, false to get its negation
      */
-    static Formula parse(List<String> words, boolean expectedValue) {
+    static Formula parse(List<String> words, boolean asWritten) {
         if (indexOutsideParentheses(words, "?") >= 0) {
             return new Opaque(Truth.UNKNOWN);
         }
@@ -40,30 +40,31 @@ public sealed interface Formula {
             int operatorIndex = indexOutsideParentheses(words, operator);
             if (operatorIndex >= 0) {
                 List<Formula> sides = List.of(
-                        parse(words.subList(0, operatorIndex), expectedValue),
-                        parse(words.subList(operatorIndex + 1, words.size()), expectedValue));
+                        parse(words.subList(0, operatorIndex), asWritten),
+                        parse(words.subList(operatorIndex + 1, words.size()), asWritten));
                 // De Morgan's laws: negating "a || b" gives "!a && !b", and negating "a && b" gives "!a || !b".
-                boolean needsBoth = expectedValue ? operator.equals("&&") : operator.equals("||");
+                boolean needsBoth = asWritten ? operator.equals("&&") : operator.equals("||");
                 return needsBoth ? new All(sides) : new Any(sides);
             }
         }
         String first = words.isEmpty() ? "" : words.get(0);
         if (first.equals("!")) {
-            return parse(words.subList(1, words.size()), !expectedValue);
+            return parse(words.subList(1, words.size()), !asWritten);
         }
-        // These words are skipped: "defined(CONFIG_A)" is read as "(CONFIG_A)".
+        // A test for a name stands for the name: "defined(CONFIG_A)" is read as "(CONFIG_A)". A leading "if" is
+        // ignored.
         if (first.matches("if|defined|IS_(ENABLED|BUILTIN|REACHABLE)")) {
-            return parse(words.subList(1, words.size()), expectedValue);
+            return parse(words.subList(1, words.size()), asWritten);
         }
         if (first.equals("(") && indexOfClosing(words, 0) == words.size() - 1) {
-            return parse(words.subList(1, words.size() - 1), expectedValue);
+            return parse(words.subList(1, words.size() - 1), asWritten);
         }
         if (words.size() == 1 && first.matches("[01]")) {
             boolean value = first.equals("1");
-            return new Opaque(Truth.of(expectedValue ? value : !value));
+            return new Opaque(Truth.of(asWritten ? value : !value));
         }
         boolean isSingleName = words.size() == 1 && Token.isName(first);
-        return isSingleName ? new Literal(first, /* on= */ expectedValue) : new Opaque(Truth.UNKNOWN);
+        return isSingleName ? new Literal(first, /* on= */ asWritten) : new Opaque(Truth.UNKNOWN);
     }
 
     /**

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * A file that make produces, together with the files that describe it. This class tells whether an interrupted build
@@ -25,6 +26,9 @@ public record KbuildTarget(Path file) {
     private static final String WARNINGS_SUFFIX = ".warnings";
     private static final String NAMES_SUFFIX = ".names";
 
+    /** The name of a .cmd file, such as {@code .rmap.o.cmd}. */
+    private static final Pattern COMMAND_FILE = Pattern.compile("(?s)\\..*\\.cmd");
+
     /**
      * The end of a complete list of dependencies. kbuild's tool fixdep writes that list into the .cmd file, and ends it
      * with a line such as {@code $(deps_mm/rmap.o):}.
@@ -37,7 +41,7 @@ public record KbuildTarget(Path file) {
      */
     public static KbuildTarget owning(Path file) {
         String name = Directories.name(file);
-        if (name.startsWith(".") && name.substring(1).endsWith(COMMAND_SUFFIX)) {
+        if (COMMAND_FILE.matcher(name).matches()) {
             return new KbuildTarget(file.resolveSibling(name.substring(1, name.length() - COMMAND_SUFFIX.length())));
         }
         if (name.endsWith(".o" + WARNINGS_SUFFIX) || name.endsWith(".o" + NAMES_SUFFIX)) {
@@ -99,12 +103,17 @@ public record KbuildTarget(Path file) {
         if (!text.endsWith("\n")) {
             return true;
         }
-        // The file ends with a whole line. Many .cmd files rightly have only a command, but a file from fixdep must
-        // also have the whole list of dependencies. fixdep writes the compiler command (with -MMD), a blank line, a
-        // line "source_...", and then that list.
-        boolean endsAfterCompilerCommand = text.endsWith("\n\n") && text.contains("-MMD");
-        boolean writtenByFixdep = text.contains("\nsource_") || endsAfterCompilerCommand;
-        return writtenByFixdep && !text.contains(END_OF_DEPENDENCIES);
+        // Only a file from fixdep must have dependencies. Many other .cmd files rightly have just a command.
+        return isFromFixdep(text) && !text.contains(END_OF_DEPENDENCIES);
+    }
+
+    /**
+     * Whether a text starts as fixdep's output does. fixdep writes the compiler command (which has {@code -MMD}), a
+     * blank line, a line {@code source_...}, and then the dependencies.
+     */
+    private static boolean isFromFixdep(String text) {
+        boolean isCutAfterBlankLine = text.endsWith("\n\n") && text.contains("-MMD");
+        return text.contains("\nsource_") || isCutAfterBlankLine;
     }
 
     /**

@@ -55,12 +55,12 @@ final class ProgramCommandParser {
     /**
      * Parses a command. Returns empty if its file is not a program, and so may be a litmus test.
      *
-     * @param linux the kernel tree under test, or null
+     * @param treeUnderTest the user's kernel tree, or null if there is none
      */
-    static Optional<UserProgram> parse(String text, @Nullable Path linux) {
+    static Optional<UserProgram> parse(String text, @Nullable Path treeUnderTest) {
         List<String> words = commandWords(text);
         List<String> environment = leadingVariables(words);
-        return parseWithoutVariables(words.subList(environment.size(), words.size()), linux)
+        return parseWithoutVariables(words.subList(environment.size(), words.size()), treeUnderTest)
                 .map(program -> new UserProgram(
                         environment, program.file(), program.moreSources(), program.arguments(), program.tree()));
     }
@@ -96,30 +96,30 @@ final class ProgramCommandParser {
     /**
      * Parses a command without its variables. The file's first bytes and its path decide what kind of program it is.
      */
-    private static Optional<UserProgram> parseWithoutVariables(List<String> words, @Nullable Path linux) {
+    private static Optional<UserProgram> parseWithoutVariables(List<String> words, @Nullable Path treeUnderTest) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
         // A selftest of the tree under test is not read here. It may not be on disk, if the patches under test add it.
-        boolean isSelftestOfTree = linux != null && file.startsWith(UserProgram.SELFTESTS);
-        String path = isSelftestOfTree
-                ? linux + "/" + file
+        boolean isSelftestOfTree = treeUnderTest != null && file.startsWith(UserProgram.SELFTESTS);
+        String fullPath = isSelftestOfTree
+                ? treeUnderTest + "/" + file
                 : file.toAbsolutePath().normalize().toString();
         String firstBytes = isSelftestOfTree ? "" : readFirstBytes(file);
         if (firstBytes.startsWith(ELF_MAGIC)) {
             requireArm64(file, firstBytes);
             return Optional.of(new UserProgram(file, arguments, /* tree= */ null));
         }
-        if (path.contains("/" + UserProgram.SELFTESTS) && !path.endsWith(".litmus")) {
-            return Optional.of(ofSelftest(file, path, arguments));
+        if (fullPath.contains("/" + UserProgram.SELFTESTS) && !fullPath.endsWith(".litmus")) {
+            return Optional.of(ofSelftest(file, fullPath, arguments));
         }
-        if (firstBytes.startsWith("#!/") || SCRIPT.matcher(path).matches()) {
+        if (firstBytes.startsWith("#!/") || SCRIPT.matcher(fullPath).matches()) {
             throw new BadInput(file + ": is a script, and the guest has no shell; give a C file or an arm64 binary");
         }
-        if (OTHER_SOURCE.matcher(path).matches()) {
+        if (OTHER_SOURCE.matcher(fullPath).matches()) {
             throw new BadInput(
                     file + ": is neither a litmus test nor a program in C; build it for arm64, and give the binary");
         }
-        if (!path.endsWith(".c")) {
+        if (!fullPath.endsWith(".c")) {
             // The caller will try to read the file as a litmus test.
             return Optional.empty();
         }

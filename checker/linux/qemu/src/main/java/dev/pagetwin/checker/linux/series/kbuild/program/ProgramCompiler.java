@@ -93,8 +93,9 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
         Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
         Path treeUnderTest = copier.linux();
         if (treeUnderTest == null) {
-            // There are no headers to add, so the script gets a directory that does not exist.
-            return runStep(work, work.resolve("none"), ScriptStep.COMPILE_C_FILES, files);
+            // The script always takes a directory of headers. gcc ignores one that does not exist.
+            Path missingDirectory = work.resolve("none");
+            return runStep(work, missingDirectory, ScriptStep.COMPILE_C_FILES, files);
         }
         copier.copyFromTree(treeUnderTest, PATHS_FOR_C_FILES, work);
         return runStep(work, installedHeaders(treeUnderTest, cache), ScriptStep.COMPILE_C_FILES, files);
@@ -165,7 +166,8 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     /** Runs {@code make headers} in the directory {@code work}, and moves the result to {@code headers}. */
     private void installHeaders(Path tree, Path work, Path headers) throws IOException {
         copier.copyFromTree(tree, PATHS_FOR_HEADERS, work);
-        Path installed = runStep(work, headers, ScriptStep.INSTALL_HEADERS, List.of("make headers"));
+        List<String> labelForErrors = List.of("make headers");
+        Path installed = runStep(work, headers, ScriptStep.INSTALL_HEADERS, labelForErrors);
         // The rename may fail because another process has cached the same headers meanwhile. That is no error.
         boolean moved = installed.toFile().renameTo(headers.toFile());
         if (!moved && !Files.exists(headers)) {
