@@ -121,7 +121,7 @@ final class HeaderComparison {
         TranslationUnit before = TranslationUnit.of(/* prefix= */ null, oldCode);
         TranslationUnit after = TranslationUnit.of(/* prefix= */ null, newCode);
         after.requireSameCodeAs(before, headers);
-        ChangedMacros macros = new ChangedMacros(oldPreprocessor.macros(variant), newPreprocessor.macros(variant));
+        ChangedMacros macros = new ChangedMacros(oldPreprocessor.readMacros(variant), newPreprocessor.readMacros(variant));
         return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
 

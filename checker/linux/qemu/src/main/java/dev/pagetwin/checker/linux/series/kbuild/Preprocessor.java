@@ -198,7 +198,7 @@ record Preprocessor(Make make, Path directory, String versionKey) {
     }
 
     /** Returns the definitions of all macros at the end of a variant. */
-    String macros(CommonHeaders common) throws MustCompile {
+    String readMacros(CommonHeaders common) throws MustCompile {
         return read(macrosKey(common)).code();
     }
 

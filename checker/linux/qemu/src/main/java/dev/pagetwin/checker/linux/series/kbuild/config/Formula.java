@@ -18,7 +18,7 @@ public sealed interface Formula {
     record Literal(String name, boolean on) implements Formula {}
 
     /** A value that no option changes: false for 0, true for 1, and unknown for a test such as {@code A > 2}. */
-    record Opaque(Truth truth) implements Formula {}
+    record FixedTruth(Truth truth) implements Formula {}
 
     /** A conjunction. */
     record All(List<Formula> parts) implements Formula {}
@@ -33,7 +33,7 @@ public sealed interface Formula {
      */
     static Formula parse(List<String> words, boolean asWritten) {
         if (indexOutsideParentheses(words, "?") >= 0) {
-            return new Opaque(Truth.UNKNOWN);
+            return new FixedTruth(Truth.UNKNOWN);
         }
         // Split at the operator with the lowest precedence.
         for (String operator : List.of("||", "&&")) {
@@ -61,10 +61,10 @@ public sealed interface Formula {
         }
         if (words.size() == 1 && first.matches("[01]")) {
             boolean value = first.equals("1");
-            return new Opaque(Truth.of(asWritten ? value : !value));
+            return new FixedTruth(Truth.of(asWritten ? value : !value));
         }
         boolean isSingleName = words.size() == 1 && Token.isName(first);
-        return isSingleName ? new Literal(first, /* on= */ asWritten) : new Opaque(Truth.UNKNOWN);
+        return isSingleName ? new Literal(first, /* on= */ asWritten) : new FixedTruth(Truth.UNKNOWN);
     }
 
     /**
@@ -72,7 +72,7 @@ public sealed interface Formula {
      * and otherwise unknown.
      */
     default Truth evaluate(Set<String> options) {
-        if (this instanceof Opaque opaque) {
+        if (this instanceof FixedTruth opaque) {
             return opaque.truth;
         }
         if (this instanceof Literal literal) {
@@ -121,14 +121,14 @@ public sealed interface Formula {
 
     /**
      * Returns the config options that would have to be switched on to make this formula true. For a disjunction, the
-     * part that needs the fewest options is chosen. An {@link Opaque} test is assumed to hold.
+     * part that needs the fewest options is chosen. An {@link FixedTruth} test is assumed to hold.
      *
      * @param isOn tells which options are on now
      * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
      *     {@code !CONFIG_A} while CONFIG_A is on
      */
     default Optional<Set<String>> missingOptions(Predicate<String> isOn) {
-        if (this instanceof Opaque) {
+        if (this instanceof FixedTruth) {
             return Optional.of(Set.of());
         }
         if (this instanceof Literal literal) {

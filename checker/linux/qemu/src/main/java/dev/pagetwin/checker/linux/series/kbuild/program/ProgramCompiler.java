@@ -91,7 +91,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
     private Path compileCFiles(UserProgram program, BuildCache cache, Path work) throws IOException {
         List<String> files = copySources(program, work.resolve("program"));
         Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
-        Path treeUnderTest = copier.linux();
+        Path treeUnderTest = copier.treeUnderTest();
         if (treeUnderTest == null) {
             // The script always takes a directory of headers. gcc ignores one that does not exist.
             Path missingDirectory = work.resolve("none");
@@ -112,7 +112,7 @@ record ProgramCompiler(Setup setup, TreeCopier copier, Progress progress) {
             throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
         }
         copier.copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
-        Path treeUnderTest = copier.linux();
+        Path treeUnderTest = copier.treeUnderTest();
         Path headers = installedHeaders(treeUnderTest == null ? selftestTree : treeUnderTest, cache);
         return runStep(work, headers, ScriptStep.COMPILE_SELFTEST, List.of(file));
     }

@@ -19,10 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Copies parts of a kernel tree into a work directory, for {@link ProgramCompiler}. The tree on disk is not patched, so
  * the patch series is applied to each file as it is read.
  *
- * @param linux the kernel tree under test, or null if there is none
+ * @param treeUnderTest the kernel tree under test, or null if there is none
  * @param version the files that the series changes in the tree under test, with their new contents
  */
-record TreeCopier(@Nullable Path linux, Overlay version) {
+record TreeCopier(@Nullable Path treeUnderTest, Overlay version) {
     /**
      * Copies parts of a tree to {@code work/src}.
      *
@@ -75,6 +75,6 @@ record TreeCopier(@Nullable Path linux, Overlay version) {
      * gets no changes.
      */
     private Overlay changesTo(Path tree) throws IOException {
-        return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
+        return treeUnderTest != null && Files.isSameFile(treeUnderTest, tree) ? version : Overlay.NONE;
     }
 }
