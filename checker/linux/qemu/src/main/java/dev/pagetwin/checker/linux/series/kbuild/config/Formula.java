@@ -72,8 +72,8 @@ public sealed interface Formula {
      * and otherwise unknown.
      */
     default Truth evaluate(Set<String> options) {
-        if (this instanceof FixedTruth opaque) {
-            return opaque.truth;
+        if (this instanceof FixedTruth fixed) {
+            return fixed.truth;
         }
         if (this instanceof Literal literal) {
             boolean on = options.contains(literal.name);
@@ -121,7 +121,7 @@ public sealed interface Formula {
 
     /**
      * Returns the config options that would have to be switched on to make this formula true. For a disjunction, the
-     * part that needs the fewest options is chosen. An {@link FixedTruth} test is assumed to hold.
+     * part that needs the fewest options is chosen. A {@link FixedTruth} is assumed to hold.
      *
      * @param isOn tells which options are on now
      * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
