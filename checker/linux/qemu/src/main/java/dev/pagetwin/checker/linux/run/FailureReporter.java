@@ -25,7 +25,7 @@ import java.util.Locale;
  * title, and its file goes to a directory that only the user can read. The <em>base</em>, which is the kernel without
  * the patch under test, counts as released.
  */
-public record FailureReporter(KernelTarget target, Capabilities kernel, RunContext context) {
+public record FailureReporter(KernelTarget target, Capabilities features, RunContext context) {
     /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
     TestResult resultWithCounterexample(Bug bug) {
         Finding finding = bug.finding();
@@ -55,6 +55,7 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
         return Redaction.result(name, bug, hasBase, exposureOf(bug));
     }
 
+    /** Whether a bug is withheld: always, never, or depending on its kind of failure. See {@link #exposureOf}. */
     boolean isWithheld(Bug bug) {
         return exposureOf(bug).withholds(bug.finding());
     }
@@ -67,23 +68,26 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
         return target.base() != null || Redaction.withholds(finding);
     }
 
-    /**
-     * How much a bug may reveal about released kernels. A bug that the patch is shown to cause exists in no released
-     * kernel, and so reveals nothing.
-     */
+    /** How much a bug may reveal about released kernels. That decides whether it is withheld. */
     Exposure exposureOf(Bug bug) {
-        // The bug counts as new, but the search for it on the base has left some doubt.
-        boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isNewAndRuledOutOnBase();
-        if (bug.harmsBase() || baseMayHaveRelatedBug) {
-            // Always withheld, since the same program may trigger a security bug on the base.
-            return Exposure.BUG_OF_BASE;
+        if (mayShowSecurityBugOfBase(bug)) {
+            return Exposure.BUG_OF_BASE; // always withheld
         }
-        // A "bounded cache" looked like a leak, but was only a cache filling up, which is no bug.
+        // A bug of the patch is in no released kernel. A "bounded cache" only looked like a leak, and is no bug at all.
         if (isCausedByPatch(bug) || bug.isBoundedCache()) {
-            return Exposure.NONE;
+            return Exposure.NONE; // never withheld
         }
-        // A released kernel may fail in the same way. Withheld if such a failure may be a security bug.
-        return Exposure.SAME_FAILURE;
+        // A released kernel may fail in the same way.
+        return Exposure.SAME_FAILURE; // withheld if this kind of failure may be a security bug
+    }
+
+    /**
+     * Whether someone could attack the base with the bug's program, even if it does little harm on the patched kernel.
+     * There are two reasons to fear that. The program may have shown a possible security bug when it ran on the base.
+     * Or the patch is blamed, but the runs on the base could not rule out such a bug there.
+     */
+    private static boolean mayShowSecurityBugOfBase(Bug bug) {
+        return bug.harmsBase() || (bug.isNew() && !bug.isNewAndRuledOutOnBase());
     }
 
     /** Whether the patch under test is shown to cause a bug. */
@@ -111,8 +115,8 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
     /** Returns the counterexample of a failure, with the command that replays it from {@code file}. */
     public KernelCex cex(Finding finding, Path file) {
         return new KernelCex(
-                kernel.release(),
-                kernel.pageSize(),
+                features.release(),
+                features.pageSize(),
                 "pagetwin linux replay " + target.replayOptions() + " " + file.getFileName(),
                 finding);
     }
@@ -123,8 +127,8 @@ public record FailureReporter(KernelTarget target, Capabilities kernel, RunConte
     }
 
     /**
-     * Writes any text, and returns whether that worked. If it is {@code withheld}, only the owner can enter its
-     * directory.
+     * Writes a text file, and returns whether that worked. For a withheld file, this first creates a directory that
+     * only the user can enter.
      */
     boolean write(Path file, String text, boolean withheld) {
         return context.tryWrite(() -> {

@@ -28,10 +28,6 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -69,8 +65,7 @@ public final class KernelBoot {
             Consumer<KernelRun> command) {
         RunContext context = OverallProgress.addedTo(givenContext);
         KernelRun run = null;
-        // The errors that the executor, pagetwin's program in the guest, has had while the base booted. Null without a
-        // base.
+        // What went wrong while the base's guest was prepared, such as a failed write to sysfs. Null without a base.
         List<ExecutorError> errorsOfBase = null;
         try {
             context.progress().at("booting", /* steps= */ 0, /* max= */ 0);
@@ -96,8 +91,8 @@ public final class KernelBoot {
     }
 
     /**
-     * Reports the errors that occurred while the executor prepared the guest at boot, such as a failed write to a sysfs
-     * file. An error that the tested kernel has and the base does not is a regression.
+     * Reports the errors that occurred while the executor (pagetwin's program in the guest) prepared the guest at boot.
+     * An error that the tested kernel has and the base does not is a regression.
      *
      * @param errorsOfBase the errors at the boot of the base; null without a base
      * @param errors the errors at the boot of the tested kernel
@@ -124,8 +119,8 @@ public final class KernelBoot {
 
     /**
      * Checks that the kernel has accepted each {@code --set}, the option that writes a value to a file such as a
-     * sysctl. Also notes the versions of the tools, and whether the guest must reboot between tests because it cannot
-     * use VM snapshots.
+     * sysctl. Also notes the versions of the tools, and whether VM snapshots are unavailable. Without snapshots, the
+     * only way to give a test a clean guest is to reboot.
      */
     private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
         Map<Setting, String> errorBySetting = vm.refusedSettings(runner.vm());
@@ -151,21 +146,7 @@ public final class KernelBoot {
         Capabilities features = FeatureProbe.features(runner);
         List<Signature> knownFailures = readKnownFailures(target, features.release(), context, summary);
         Judge judge = new Judge(runner, features, base, target.vm().changedCode(), knownFailures, context.stop());
-        return new KernelRun(
-                target,
-                context,
-                summary,
-                runner,
-                base,
-                features,
-                knownFailures,
-                judge,
-                /* reportedBugs= */ new ArrayList<>(),
-                /* regressions= */ new LinkedHashMap<>(),
-                /* stateTables= */ new HashMap<>(),
-                /* samplePrograms= */ new ArrayList<>(),
-                /* callsReachingPatch= */ new ArrayList<>(),
-                /* ranOnBase= */ new BitSet());
+        return new KernelRun(target, context, summary, runner, base, features, knownFailures, judge);
     }
 
     /** Returns the known failures that the baselines list, sorted and without duplicates. */
@@ -188,6 +169,7 @@ public final class KernelBoot {
             return List.of(context.baseline());
         }
         if (target.knownFailureFiles().isEmpty()) {
+            // No baseline comes with pagetwin for this kernel, so the summary should not name any.
             return List.of();
         }
         return defaultBaselineFiles(target, release, summary).stream()

@@ -31,10 +31,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * base, to tell whether the failure is new. A file that passes is also run on the base, to tell whether the patch has
  * fixed something.
  *
- * <p>Some files record a <em>behaviour change</em> in place of a failure. That is a value that differed between the two
- * kernels, in a way that the specification allows.
+ * <p>Some files record a <em>behaviour change</em> in place of a failure: a program got one result with the patch and
+ * another without it, and the specification allows both.
  */
 public final class KernelReplay {
+    /**
+     * The replayer can be told to try other timings only for programs that run certain kernel code. This value sets no
+     * such condition.
+     */
+    private static final Code ALWAYS_VARY_TIMING = Code.NONE;
+
     private final KernelRun run;
     private final RunContext context;
     private final KernelSummary summary;
@@ -76,8 +82,8 @@ public final class KernelReplay {
     private List<Finding> replayInput(KernelInput input, boolean noFunctionalChange, Debugger debugger) {
         CoveredReplay replay = replayWithCoverage(input);
         Replayer.Result result = replay.result();
-        if (result.end() == ReplayEnd.DIVERGED) {
-            // The program has failed.
+        boolean failed = result.end() == ReplayEnd.DIVERGED;
+        if (failed) {
             Finding failing = reportFailures(input, result, debugger);
             debugger.stopForGdb(failing.programs(), failing.failure());
             return List.of();
@@ -109,7 +115,7 @@ public final class KernelReplay {
         // To see what this input alone runs, clear the runner's coverage, and add the earlier coverage back afterwards.
         BitSet ranEarlier = (BitSet) runner.coverage().clone();
         runner.coverage().clear();
-        Replayer.Result result = replayer.replay(input, /* wanted= */ Code.NONE);
+        Replayer.Result result = replayer.replay(input, ALWAYS_VARY_TIMING);
         BitSet changedCode = runner.image().changedCode();
         boolean mayHaveRunPatch = changedCode.isEmpty() || changedCode.intersects(runner.coverage());
         runner.coverage().or(ranEarlier);
@@ -126,7 +132,7 @@ public final class KernelReplay {
             return List.of();
         }
         return new Replayer(unpatched, /* base= */ null, run.features())
-                .replay(input, /* wanted= */ Code.NONE)
+                .replay(input, ALWAYS_VARY_TIMING)
                 .failures();
     }
 
@@ -185,7 +191,9 @@ public final class KernelReplay {
     private void reportBehaviourChange(KernelInput.Calls input, boolean noFunctionalChange, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();
+        // A value is null if the program has stopped before its end on that kernel.
         String patchedValue = Change.valueOn(runner.image(), change);
+        // Without a base, compare the value with itself, so that no difference is reported.
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
         ReplayedChange evidence = new ReplayedChange(
                 input.name(),
@@ -194,7 +202,8 @@ public final class KernelReplay {
                 baseValue,
                 /* hasBase= */ base != null,
                 noFunctionalChange);
-        TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
+        boolean programRanToEnd = !evidence.endedEarly();
+        TestResult test = VerdictTable.judge(evidence).withDetail(programRanToEnd ? listing : "");
         if (evidence.differs()) {
             summary.addComparison(List.of(test), noFunctionalChange);
         } else {

@@ -15,7 +15,10 @@ import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,8 +39,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param judge repeats a failure, minimises its program, and decides whether the failure is new
  * @param reportedBugs the bugs that have a result so far, known ones included
  * @param regressions the failures that the patch is shown to cause, by the name of their result
- * @param stateTables the cache of {@link PageStateExplainer}: for a failure, the state of its program's pages after each
- *     call
+ * @param stateTables the cache of {@link PageStateExplainer}: for a failure, the state of its program's pages after
+ *     each call
  * @param samplePrograms the failing programs, and a few programs for each path through the patch. Lines that the patch
  *     deletes exist only in the base, so these programs later run there to measure the coverage of those lines
  * @param callsReachingPatch the tested system calls that ran changed code. A call is represented by the {@link State}
@@ -59,6 +62,32 @@ public record KernelRun(
         List<Program> samplePrograms,
         List<State> callsReachingPatch,
         BitSet ranOnBase) {
+    /** A run that has no results yet. */
+    KernelRun(
+            KernelTarget target,
+            RunContext context,
+            KernelSummary summary,
+            Runner runner,
+            @Nullable Runner base,
+            Capabilities features,
+            List<Signature> knownSignatures,
+            Judge judge) {
+        this(
+                target,
+                context,
+                summary,
+                runner,
+                base,
+                features,
+                knownSignatures,
+                judge,
+                /* reportedBugs= */ new ArrayList<>(),
+                /* regressions= */ new LinkedHashMap<>(),
+                /* stateTables= */ new HashMap<>(),
+                /* samplePrograms= */ new ArrayList<>(),
+                /* callsReachingPatch= */ new ArrayList<>(),
+                /* ranOnBase= */ new BitSet());
+    }
 
     /**
      * The signatures of the failures that count as known without any further test. Empty if there is a base, since a

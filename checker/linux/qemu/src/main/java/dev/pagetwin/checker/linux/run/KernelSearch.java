@@ -37,24 +37,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link SearchReporter} says what was tested.
  * </ol>
  *
- * <p>A <em>transition</em> is one system call made in one state of memory. In a list, a transition is represented by
- * the {@link State} after the call, which includes the way to get there. The <em>base</em> is the kernel without the
- * patch under test. The budget of a search is counted in <em>steps</em>, each the work of an average call.
+ * <p>A {@link State} is a list of system calls, such as "swapped out; fork". Where this class passes on a call that
+ * reaches the patch, it passes such a list: the calls that prepare the memory, and then the call itself.
+ *
+ * <p>The <em>base</em> is the kernel without the patch under test.
  */
 public final class KernelSearch {
     /** The share of the remaining progress bar that the main search takes. */
     private static final double SEARCH_PROGRESS = 0.85;
 
+    /** A search can do some work on one thread before it starts the others. This value asks for no such work. */
+    private static final long START_ALL_THREADS_AT_ONCE = 0;
+
     /**
      * The additional inputs of a search on a source tree, as opposed to a kernel image.
      *
      * @param kernels the kernels that were built from the tree, with and without the patch
-     * @param indexing null to search without an index
+     * @param indexing the budgets for the index (see {@link Indexing}); null to search without an index
      * @param baseFeatures derives the features of the base from the features of the tested kernel
      * @param changePolicy how differences in behaviour from the base are reported
      * @param needsMoreCoverage given the kernel instructions that have run, tells whether too few changed lines are
      *     covered
-     * @param firstTransitions transitions that are known to reach the patch, and so should run first
+     * @param firstTransitions calls that are known to reach the patch, and so should run first
      * @param changedSourceFunctions the names of the functions that the patch changes in the source
      */
     public record TreeInputs(
@@ -67,10 +71,13 @@ public final class KernelSearch {
             Set<String> changedSourceFunctions) {}
 
     /**
-     * How a search gets the index, which lists the transitions that reach each function of the base.
+     * The budgets for the <em>index</em>, a cached table of which calls reach each function of the base. If a patch
+     * changes {@code copy_page_range}, for example, the search can look up that {@code fork} gets there. Building the
+     * index is slow, so a search may first try to find a bug without it.
      *
      * @param budget the work of building the index
-     * @param earlySearchSteps how long to search without the index before it is built; 0 to build it at once
+     * @param earlySearchSteps how long to search before the index is built, counted in average system calls; 0 to build
+     *     it at once
      */
     public record Indexing(SearchBudget budget, long earlySearchSteps) {}
 
@@ -105,8 +112,8 @@ public final class KernelSearch {
      * Searches with the chosen strategies, within a budget. The failures go to the run's summary.
      *
      * @param tree null for a kernel image
-     * @return the transitions that ran changed code. A later search, for example on a kernel with lockdep, can take
-     *     them as its {@link TreeInputs#firstTransitions}
+     * @return the calls that reached the patch. A later search, for example on a kernel with lockdep, can take them as
+     *     its {@link TreeInputs#firstTransitions}
      */
     public List<State> check(@Nullable TreeInputs tree) {
         List<KernelInput> counterexamples = run.target().counterexampleFiles().stream()
@@ -118,9 +125,10 @@ public final class KernelSearch {
         Search search = new CheckPlanner(run, setup, tree, counterexamples).prepareSearch(seed, driver);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         ChangeResults.Policy policy = tree == null ? ChangeResults.Policy.LENIENT : tree.changePolicy;
-        Comparison comparison = runToEnd(search, budget, driver);
+        beginSearchStage();
+        Comparison comparison = driver.runToEnd(search, budget);
         new SearchReporter(run, search, driver.triage(), comparison).report(seed, SearchReport.NO_DEPTH, policy);
-        return transitionsThatRanPatch(search.corpus());
+        return callsReachingPatch(search.corpus());
     }
 
     /**
@@ -129,16 +137,18 @@ public final class KernelSearch {
      */
     public void explore(ExploreRequest request, ChangeResults.Policy policy) {
         List<StartState> starts = request.starts(setup.validStarts(), new Dice(seed));
+        List<State> noKnownCalls = List.of();
         SearchPlan plan = new SearchPlan(
                 new Corpus(setup.kernels(), /* indexing= */ false),
                 starts,
-                /* seeds= */ List.of(),
+                noKnownCalls,
                 /* counterexamples= */ List.of(),
                 new Dice(seed));
-        Search search = setup.open(plan, plan.forExplore(request.depth()), /* singleThreadedSteps= */ 0);
+        Search search = setup.open(plan, plan.forExplore(request.depth()), START_ALL_THREADS_AT_ONCE);
         Triage triage = new Triage(run, /* failFast= */ true);
         SearchDriver driver = new SearchDriver(run, triage, /* needsMoreCoverage= */ executed -> false);
-        Comparison comparison = runToEnd(search, SearchBudget.UNLIMITED, driver);
+        beginSearchStage();
+        Comparison comparison = driver.runToEnd(search, SearchBudget.UNLIMITED);
         new SearchReporter(run, search, triage, comparison).report(seed, request.depth(), policy);
     }
 
@@ -166,16 +176,17 @@ public final class KernelSearch {
         }
     }
 
-    /** Returns the differences from the base, or null if a failure or an interrupt has cut the search short. */
-    private @Nullable Comparison runToEnd(Search search, SearchBudget budget, SearchDriver driver) {
-        // Hand this thread's booted guests over to the threads of the search.
+    /** Hands this thread's booted guests over to the threads of the search, and starts its part of the progress bar. */
+    private void beginSearchStage() {
         run.releaseVms();
         OverallProgress.beginStage(context, SEARCH_PROGRESS);
-        return driver.runToEnd(search, budget);
     }
 
-    /** The transitions that ran changed code and found something new. Those with the most important news come first. */
-    private static List<State> transitionsThatRanPatch(Corpus corpus) {
+    /**
+     * The calls that ran changed code and also did something that no earlier call had done, such as running further
+     * kernel code. The calls that the corpus ranks as most valuable come first.
+     */
+    private static List<State> callsReachingPatch(Corpus corpus) {
         return corpus.novelTransitions().stream()
                 .sorted(Comparator.comparingInt(Corpus.NovelTransition::rank))
                 .map(Corpus.NovelTransition::transition)

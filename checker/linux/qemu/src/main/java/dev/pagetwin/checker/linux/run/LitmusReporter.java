@@ -41,8 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>one result if the patch changes the outcomes.
  * </ol>
  *
- * <p>If any run may show a security bug of a released kernel, the report must not tell which case has it. The table
- * then goes to a private file, and other details are left out.
+ * <p>If any run may show a security bug of a released kernel, the report must not tell which case has it. Such a report
+ * gets {@link #redactedDetail} in place of {@link #fullDetail}.
  *
  * @param treeContext the kernels that were built for {@code --tree}; null for a kernel image
  * @param triage holds the kernel failures that the runs have met, and knows which of them are new bugs
@@ -61,25 +61,36 @@ record LitmusReporter(
         if (!mustHideRunCounts()) {
             summary.addCounters(table.tested().results().statistics());
         }
-        report().addCaveats(summary);
-        Bug bug = triage.firstNewBug();
+        extentReport().addCaveats(summary);
+        Bug newBug = triage.firstNewBug();
         List<TestResult> unmetClaims = judgeUnmetClaims();
-        TestResult verdict = bug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(bug);
-        TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skippedCases)));
-        // If several kernels are compared, the summary shows one joint table in place of each kernel's own table.
-        boolean attachesTable = summary.litmusTableDisplay().isInTestResult() && !triage.hasPossibleSecurityBug();
-        summary.addWithDetails(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
-        // A new bug ends the runs early. An outcome that must occur may then be missing only because its run was never
-        // made. So after a new bug, report only the claims that have definitely failed.
-        for (TestResult claim : unmetClaims) {
-            if (bug == null || claim.isNewFailure()) {
-                summary.add(claim);
-            }
-        }
+        addMainResult(newBug, unmetClaims, skippedCases);
+        addClaimResults(unmetClaims, /* stoppedAtBug= */ newBug != null);
         boolean anyCaseWasCompared =
                 table.countUncomparedCases() < test().cases().size();
         if (anyCaseWasCompared) {
             addComparison();
+        }
+    }
+
+    /** Adds the verdict on the test as a whole, with the lines that are printed below it. */
+    private void addMainResult(@Nullable Bug newBug, List<TestResult> unmetClaims, List<String> skippedCases) {
+        TestResult verdict = newBug == null ? verdictByOutcomes(unmetClaims) : verdictByBug(newBug);
+        boolean redacted = triage.hasPossibleSecurityBug();
+        List<String> detail = redacted ? redactedDetail(newBug, skippedCases) : fullDetail(newBug, skippedCases);
+        TestResult result = verdict.withDetail(String.join("\n", detail));
+        // If several kernels are compared, the summary shows one joint table in place of each kernel's own table.
+        boolean showsOwnTable = run.summary().litmusTableDisplay().isInTestResult() && !redacted;
+        run.summary().addWithDetails(showsOwnTable ? result.withOutcomes(table.forReports()) : result);
+    }
+
+    private void addClaimResults(List<TestResult> unmetClaims, boolean stoppedAtBug) {
+        for (TestResult claim : unmetClaims) {
+            // If the test has stopped at a bug, an outcome may be missing only because its run was never made.
+            boolean mayBeDueToStop = stoppedAtBug && !claim.isNewFailure();
+            if (!mayBeDueToStop) {
+                run.summary().add(claim);
+            }
         }
     }
 
@@ -92,7 +103,8 @@ record LitmusReporter(
         PageStateExplainer pageStates = new PageStateExplainer(run);
         List<TestResult> results = new ArrayList<>();
         for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
-            TestResult result = LitmusVerdicts.judge(new OpenClaim(unmet));
+            OpenClaim evidence = new OpenClaim(unmet);
+            TestResult result = LitmusVerdicts.judge(evidence);
             BreakingRun breaking = unmet.run();
             results.add(showsCases && breaking != null ? pageStates.explainClaim(result, breaking) : result);
         }
@@ -116,38 +128,49 @@ record LitmusReporter(
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
-    /**
-     * The lines below the test's verdict: the outcomes, what was tested, the races of a new bug, and the kernel log.
-     */
-    private List<String> detail(@Nullable Bug bug, List<String> skippedCases) {
-        List<String> lines = new ArrayList<>();
-        if (triage.hasPossibleSecurityBug()) {
-            lines.addAll(test().questionLines());
-            lines.addAll(writePrivately(table.lines()));
-        } else {
-            lines.addAll(run.summary().litmusTableDisplay().showOrDivert(table));
-            // A witness describes a run that had an outcome that the test says must occur.
-            ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
-        }
-        List<String> whatWasTested =
-                mustHideRunCounts() ? skippedCases : report().describeWhatWasTested(skippedCases, ineffectiveSettings());
-        for (String statement : whatWasTested) {
-            lines.addAll(Wrap.words("  - ", statement));
-        }
-        if (bug != null && !run.failureReporter().isWithheld(bug)) {
-            // For each race in the failing program, show the source lines at which the kernel was preempted.
-            Finding finding = bug.finding();
-            UserTests.TreeContext tree = treeContext;
-            RaceSourceLines sourceLines = new RaceSourceLines(
-                    run.runner(), tree == null ? null : tree.kernels().sourceLookup());
-            lines.addAll(KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index)));
-        }
-        if (triage.hasPossibleSecurityBug()) {
-            debugger.noteThatLogIsWithheld();
-        } else {
-            lines.addAll(kernelLog());
-        }
+    /** The lines below the verdict: the outcomes, what was tested, the races of a new bug, and the kernel log. */
+    private List<String> fullDetail(@Nullable Bug newBug, List<String> skippedCases) {
+        // This gives no lines if the table goes into the joint table of several kernels.
+        List<String> lines = new ArrayList<>(run.summary().litmusTableDisplay().showOrDivert(table));
+        // A witness describes a run that had an outcome that the test says must occur.
+        ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(bullet(witness)));
+        extentReport()
+                .describeWhatWasTested(skippedCases, settingsWithoutEffect())
+                .forEach(statement -> lines.addAll(bullet(statement)));
+        lines.addAll(preemptedSourceLines(newBug));
+        lines.addAll(kernelLog());
         return lines;
+    }
+
+    /**
+     * Like {@link #fullDetail}, without what could reveal the case that has a possible security bug. The table goes to
+     * a private file. The witnesses, the kernel log and the settings without effect are left out.
+     */
+    private List<String> redactedDetail(@Nullable Bug newBug, List<String> skippedCases) {
+        List<String> lines = new ArrayList<>(test().questionLines());
+        lines.addAll(writePrivately(table.lines()));
+        List<String> whatWasTested =
+                mustHideRunCounts() ? skippedCases : extentReport().describeWhatWasTested(skippedCases, List.of());
+        whatWasTested.forEach(statement -> lines.addAll(bullet(statement)));
+        lines.addAll(preemptedSourceLines(newBug));
+        debugger.noteThatLogIsWithheld();
+        return lines;
+    }
+
+    private static List<String> bullet(String sentence) {
+        return Wrap.words("  - ", sentence);
+    }
+
+    /** For each race of a bug, the source lines at which the kernel was preempted. Empty if the bug is withheld. */
+    private List<String> preemptedSourceLines(@Nullable Bug bug) {
+        if (bug == null || run.failureReporter().isWithheld(bug)) {
+            return List.of();
+        }
+        Finding finding = bug.finding();
+        UserTests.TreeContext tree = treeContext;
+        RaceSourceLines sourceLines = new RaceSourceLines(
+                run.runner(), tree == null ? null : tree.kernels().sourceLookup());
+        return KernelCexText.races(finding, index -> sourceLines.aroundPreemption(finding.program(), index));
     }
 
     /**
@@ -163,14 +186,9 @@ record LitmusReporter(
         return List.of("  A run has a possible security bug, so the outcomes are in", "  " + file);
     }
 
-    /**
-     * Notes on the settings of the test that had no effect. They are left out if a run has a possible security bug,
-     * since the cases that they name could give away which case has it.
-     */
-    private List<String> ineffectiveSettings() {
-        return triage.hasPossibleSecurityBug()
-                ? List.of()
-                : IneffectiveSettings.warningsFor(test(), table.tested(), run.runner());
+    /** A warning for each setting of the test that had no effect. */
+    private List<String> settingsWithoutEffect() {
+        return IneffectiveSettings.warningsFor(test(), table.tested(), run.runner());
     }
 
     /** The kernel log of one run for each outcome. */
@@ -210,7 +228,8 @@ record LitmusReporter(
         return test().hasAnyLine() && triage.hasPossibleSecurityBug();
     }
 
-    private LitmusReport report() {
+    /** Describes how much was tested. */
+    private LitmusReport extentReport() {
         UserTests.TreeContext tree = treeContext;
         return new LitmusReport(table, !triage.hasEndedEarly(), tree == null ? null : tree.coverage());
     }

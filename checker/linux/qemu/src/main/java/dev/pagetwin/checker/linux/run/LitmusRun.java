@@ -31,8 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs one litmus test on a booted kernel. A litmus test is a short list of system calls. It may have variables, and
  * each choice of their values is one case of the test.
  *
- * <p>A {@link Sweep} runs every case, and collects the outcomes. It repeats a case that has racing calls, preempting
- * them at one point after another. It also repeats a case for each fault that is to be injected.
+ * <p>To <em>sweep</em> a kernel is to run every case on it, and to collect the outcomes ({@link Sweep}). A case with
+ * racing calls runs many times, preempted at one point after another. A case also runs once for each injected fault.
  *
  * <p>This class sweeps the kernel under test, and then the base (the kernel without the patch) if there is one.
  * {@link Triage} decides whether the failures are new. {@link LitmusReporter} then turns the outcomes into test
@@ -105,33 +105,27 @@ final class LitmusRun {
     private OutcomeTable<Sweep> sweep(boolean exhaustive, double progressShare) {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
+        double sharePerKernel = base == null ? progressShare : progressShare / 2;
         run.releaseVms();
-        try (Engine engine = openEngine(run.target().vm(), run.runner(), baseVm, base)) {
+        try (Engine engine = openEngineForTested()) {
             Sweep tested =
                     new Sweep(run.runner(), run.features(), engine, new TestedListener(), /* checksLeaks= */ true);
-            OverallProgress.beginStage(run.context(), base == null ? progressShare : progressShare / 2);
+            OverallProgress.beginStage(run.context(), sharePerKernel);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.hasEndedEarly()) {
                 return new OutcomeTable<>(test, tested, /* base= */ null);
             }
-            OverallProgress.beginStage(run.context(), shareOfSecondHalf(progressShare));
+            // A stage gets a fraction of what is left of the progress bar, and the first sweep has used some of it.
+            double barLeft = 1 - sharePerKernel;
+            OverallProgress.beginStage(run.context(), sharePerKernel / barLeft);
             return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
-    }
-
-    /**
-     * Each of the two sweeps takes half of the test's share of the progress bar. But a stage's share is a share of what
-     * is left of the bar. For a test with 0.4, the first sweep takes 0.2 and leaves 0.8, so the second needs 0.2 / 0.8.
-     */
-    private static double shareOfSecondHalf(double progressShare) {
-        return progressShare / (2 - progressShare);
     }
 
     /** Sweeps the base, and checks that its differences from the {@code tested} sweep are not due to chance. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
         run.releaseVms();
-        // Here the base is the kernel that is swept, and it is compared with no other kernel.
-        try (Engine engine = withDiskCache(vm, openEngine(vm, base, /* baseVm= */ null, /* base= */ null))) {
+        try (Engine engine = withDiskCache(vm, openEngineForBase(vm, base))) {
             Sweep baseSweep = new Sweep(base, run.features(), engine, new BaseListener(), /* checksLeaks= */ false);
             baseSweep.run(test.cases(), exhaustive);
             if (!exhaustive) {
@@ -149,28 +143,49 @@ final class LitmusRun {
         }
     }
 
-    /**
-     * Wraps an engine so that the base's results are kept on disk. An author runs a test again after each change of the
-     * patch, and the base stays the same.
-     */
-    private Engine withDiskCache(VmConfig base, Engine engine) {
-        // The key leaves out the patched kernel. It has only the base, and the base's instructions that the patch
-        // changes.
-        Patch changedCodeOfBase =
-                new Patch(/* changed= */ Code.NONE, /* functions= */ Code.NONE, /* old= */ Code.of(base.changedCode()));
-        Campaign cacheKey = new Campaign(base, /* base= */ null, run.features(), changedCodeOfBase);
-        Store store = new Store(Directories.parent(base.image()), cacheKey, run.summary()::noteFileError);
-        return new Journal(store, engine, run.context().stop());
+    /** Returns an engine that runs programs in parallel on the kernel under test, and can compare it with the base. */
+    private Engine openEngineForTested() {
+        Runner base = run.base();
+        return openEngine(
+                new Campaign(run.target().vm(), run.target().base(), run.features(), Patch.NONE),
+                new Kernels(run.features(), Patch.NONE, run.runner().image(), base == null ? null : base.image()));
+    }
+
+    /** Returns an engine that runs programs in parallel on the base, and compares it with no other kernel. */
+    private Engine openEngineForBase(VmConfig baseVm, Runner base) {
+        return openEngine(
+                new Campaign(baseVm, /* base= */ null, run.features(), Patch.NONE),
+                new Kernels(run.features(), Patch.NONE, base.image(), /* base= */ null));
     }
 
     /**
-     * Returns an engine, which runs a sweep's programs in parallel on the kernel of {@code runner}. The engine reuses
-     * the booted VMs that have been released.
+     * Opens an engine. Both arguments name the same kernels. They have {@link Patch#NONE}, because a litmus test runs
+     * the calls that the user wrote, and is not steered towards the patch as a search is.
+     *
+     * @param description the kernels, in a form that can be sent to the machines of a cluster
+     * @param localVms the kernels' VMs on this machine
      */
-    private Engine openEngine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
-        Campaign campaign = new Campaign(vm, baseVm, run.features(), Patch.NONE);
-        Kernels kernels = new Kernels(run.features(), Patch.NONE, runner.image(), base == null ? null : base.image());
-        return run.target().search().engine(campaign, kernels, run.context());
+    private Engine openEngine(Campaign description, Kernels localVms) {
+        return run.target().search().engine(description, localVms, run.context());
+    }
+
+    /**
+     * Wraps the base's engine in a {@link Journal}, which saves results on disk and reuses them. An author runs a test
+     * again after each change of the patch, and the base stays the same.
+     */
+    private Engine withDiskCache(VmConfig baseVm, Engine engine) {
+        Store cache = new Store(Directories.parent(baseVm.image()), cacheKey(baseVm), run.summary()::noteFileError);
+        return new Journal(cache, engine, run.context().stop());
+    }
+
+    /**
+     * Identifies the base's saved results: by the base itself, and by which of its instructions the patch changes. The
+     * patch's new code is left out, so that the author can edit it and still reuse the results.
+     */
+    private Campaign cacheKey(VmConfig baseVm) {
+        Code changedInBase = Code.of(baseVm.changedCode());
+        Patch withoutNewCode = new Patch(/* changed= */ Code.NONE, /* functions= */ Code.NONE, changedInBase);
+        return new Campaign(baseVm, /* base= */ null, run.features(), withoutNewCode);
     }
 
     /**
@@ -186,8 +201,9 @@ final class LitmusRun {
                 || run.context().stop().shouldStop()) {
             return;
         }
-        List<TestResult> results = run.summary().tests();
+        // Triage has already added the bug's result to the summary, under this name. Replace that result.
         String nameOfResult = FailureReporter.fileNameStem(bug.finding());
+        List<TestResult> results = run.summary().tests();
         for (int i = earlierResultCount; i < results.size(); i++) {
             if (results.get(i).name().equals(nameOfResult)) {
                 results.set(i, debugger.withKernelLog(results.get(i), bug));
@@ -213,9 +229,9 @@ final class LitmusRun {
         @Override
         public void take(JobResult result) {
             for (JobResult.Failed failed : result.failures()) {
-                // ours() has the failures of the kernel that is being swept, which is the base here.
-                Failure firstFailure = failed.ours().get(0);
-                triage.addFailureOfBase(new Finding(failed.program(), firstFailure));
+                // This engine treats the base as its kernel under test, so the base's failures are "ours".
+                List<Failure> onBase = failed.ours();
+                triage.addFailureOfBase(new Finding(failed.program(), onBase.get(0)));
             }
         }
 

@@ -97,6 +97,7 @@ final class SearchDriver implements Scheduler.Listener {
      */
     @Nullable
     Comparison runToEnd(Search search, SearchBudget budget) {
+        // Only the early search can have found a bug by now. If it has, we are given that same search to continue.
         boolean continuesEarlySearch = triage.hasNewBug();
         if (!continuesEarlySearch) {
             startNewSearch(search.engine());
@@ -122,7 +123,8 @@ final class SearchDriver implements Scheduler.Listener {
             return null;
         }
         Comparison comparison = Comparison.of(corpus, context.stop());
-        // The repeated calls may show further failures. Credit these to the strategy that tests single calls.
+        // The repeated calls may fail. A bug's report names the strategy that found it, and repeating calls is not a
+        // strategy. So name DIRECTED, which also tests single calls.
         triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
         return context.stop().shouldStop() ? null : comparison;
     }
@@ -144,7 +146,6 @@ final class SearchDriver implements Scheduler.Listener {
     public long take(Strategy strategy, JobResult result) {
         extension.add(result);
         long judgingSteps = triage.judge(strategy.toString(), result.failures());
-        // The search pays only for the steps that the allowance does not cover.
         return allowance.payAndReturnRest(judgingSteps, triage.hasNewBug());
     }
 

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.MeteredKernel;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,13 +22,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>They pass failures to {@link #judge} as they find them. Each failure is saved to a temporary file at once.
- *       Then the run's <em>judge</em> repeats the failure, shrinks its program, and tries the program on the
- *       <em>base</em>, which is the kernel without the patch.
+ *       Then the <em>judge</em> ({@link KernelRun#judge}) repeats the failure, shrinks its program, and tries the
+ *       program on the <em>base</em>, which is the kernel without the patch.
  *   <li>They call {@link #report}, which adds the bugs to the run's summary.
  * </ol>
  *
  * <p>A bug is <em>known</em> if the base has it too, or if it is on a list of known bugs. It is <em>new</em> if the
- * judge has confirmed that neither is the case. Any other bug is <em>unconfirmed</em>.
+ * judge has confirmed that neither is the case. Any other bug is <em>unconfirmed</em>. A new bug fails the run, unless
+ * the user's {@code --baseline} file accepts it.
  */
 final class Triage {
 
@@ -44,11 +46,11 @@ final class Triage {
     /** For each bug's failure, the name of the search strategy or litmus test that found it. */
     private final Map<Finding, String> foundBy = new HashMap<>();
 
-    /** The failures that only the base has shown. Of several with the same title, the first is kept. */
+    /** The failures that only the base has shown. Of several with the same identity, the first is kept. */
     private final Map<Failure.Identity, Finding> baseFailures = new LinkedHashMap<>();
 
     /** Whether a bug has been found that fails the run. */
-    private boolean hasNewBug;
+    private boolean hasBugThatFailsRun;
 
     Triage(KernelRun run, boolean failFast) {
         this.run = run;
@@ -59,27 +61,25 @@ final class Triage {
     }
 
     /**
-     * Judges some failing programs. For each, {@code ours()} has the failures of the kernel under test, and
-     * {@code theirs()} has the failure of the base, if any.
+     * Judges some programs that have failed on the kernel under test, on the base, or on both.
      *
      * @param strategy the name of the search strategy or litmus test that has found them
      * @return the work that this took, in the unit of the search's budget: average system calls
      */
-    long judge(String strategy, List<JobResult.Failed> failures) {
+    long judge(String strategy, List<JobResult.Failed> failedPrograms) {
         long costBefore = run.cost();
-        for (JobResult.Failed failure : failures) {
-            boolean failsOnlyOnBase = failure.ours().isEmpty();
-            if (failsOnlyOnBase) {
-                Finding onBase = failure.theirs();
+        for (JobResult.Failed failed : failedPrograms) {
+            List<Failure> onTested = failed.ours();
+            Finding onBase = failed.theirs();
+            if (onTested.isEmpty()) {
                 if (onBase != null) {
                     addFailureOfBase(onBase);
                 }
-            } else if (!hasEndedEarly() && !repeatsKnownBug(failure)) {
-                showJudging(failure.ours().get(0));
-                bugs.add(failure.earlier(), failure.program(), failure.ours());
-                // A bug that has no strategy yet has just been added.
-                bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
-                hasNewBug = firstNewBug() != null;
+            } else if (!hasEndedEarly() && !repeatsKnownBug(failed.program(), onTested, onBase)) {
+                showJudging(onTested.get(0));
+                bugs.add(failed.earlier(), failed.program(), onTested);
+                creditAddedBugsTo(strategy);
+                hasBugThatFailsRun = firstNewBug() != null;
             }
         }
         // Remove the progress callback that showJudging() has installed.
@@ -87,6 +87,11 @@ final class Triage {
         // Release the VMs that the judge has used, so that the threads of the search can use them again.
         run.releaseVms();
         return MeteredKernel.costToSteps(run.cost() - costBefore);
+    }
+
+    /** Records {@code strategy} as the finder of each bug that has no finder yet. */
+    private void creditAddedBugsTo(String strategy) {
+        bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
     }
 
     /** Names a failure at once, since confirming and shrinking it can take long. */
@@ -102,27 +107,31 @@ final class Triage {
      * Whether a failure is just another case of a known bug, so that the judge can be skipped. One bug of a released
      * kernel can make thousands of programs fail, and the judge needs to see only the first.
      */
-    private boolean repeatsKnownBug(JobResult.Failed failure) {
-        Finding onTested = new Finding(failure.program(), failure.ours().get(0));
-        Finding onBase = failure.theirs();
-        boolean sameOnBase = onBase != null && isSameFailure(onBase.failure(), onTested.failure());
-        // With a base, the base must have failed in the same way. Without a base, the program must have only one
-        // failure: just the first is compared below, and a second failure could be new.
-        boolean soleFailureWithoutBase = run.base() == null && failure.ours().size() == 1;
-        if (!soleFailureWithoutBase && !sameOnBase) {
+    private boolean repeatsKnownBug(Program program, List<Failure> onTested, @Nullable Finding onBase) {
+        Finding first = new Finding(program, onTested.get(0));
+        if (onBase != null && isSameFailure(onBase.failure(), first.failure())) {
+            return matchesKnownBug(first);
+        }
+        if (run.base() != null) {
+            // The base has not failed in the same way, so the patch may be to blame.
             return false;
         }
+        // If the program has a second failure, that failure could be new.
+        return onTested.size() == 1 && matchesKnownBug(first);
+    }
+
+    private boolean matchesKnownBug(Finding finding) {
         return bugs.all().stream()
-                .anyMatch(bug -> bug.isKnown() && bug.signature().covers(onTested.signature()));
+                .anyMatch(bug -> bug.isKnown() && bug.signature().covers(finding.signature()));
     }
 
     /**
-     * Whether both kernels fail in the same way at the same call. A crash of only the tested kernel makes the failures
-     * different.
+     * Whether both kernels fail in the same way at the same call. The failures differ if only the tested kernel has
+     * also crashed, or has broken a rule for page tables and TLBs (a "breach").
      */
     private static boolean isSameFailure(Failure onBase, Failure onTested) {
-        boolean onlyTestedCrashed = onTested.includesCrashOrBreach() && !onBase.includesCrashOrBreach();
-        return onBase.sameAs(onTested) && onBase.call() == onTested.call() && !onlyTestedCrashed;
+        boolean isWorseOnTested = onTested.includesCrashOrBreach() && !onBase.includesCrashOrBreach();
+        return onBase.sameAs(onTested) && onBase.call() == onTested.call() && !isWorseOnTested;
     }
 
     /** Records a failure that only the base has shown. The patch may have fixed it. */
@@ -154,7 +163,7 @@ final class Triage {
                 .orElse(null);
     }
 
-    /** Failures of the base that the kernel under test has not shown on the same program; one for each title. */
+    /** Failures of the base that the kernel under test has not shown on the same program, without duplicates. */
     List<Finding> baseFailures() {
         return List.copyOf(baseFailures.values());
     }
@@ -173,9 +182,8 @@ final class Triage {
         return bugs.all().stream().allMatch(Bug::isKnown);
     }
 
-    /** Whether a bug has been found that fails the run. */
     boolean hasNewBug() {
-        return hasNewBug;
+        return hasBugThatFailsRun;
     }
 
     boolean hasUnconfirmedBug() {
@@ -184,6 +192,6 @@ final class Triage {
 
     /** Whether a failure or an interrupt has ended the search. */
     boolean hasEndedEarly() {
-        return context.stop().shouldStop() || (failFast && hasNewBug);
+        return context.stop().shouldStop() || (failFast && hasBugThatFailsRun);
     }
 }

@@ -46,7 +46,8 @@ public record UserTests(
      * Extra information for the tests, which exists only if the kernel was built from a source tree ({@code --tree}).
      *
      * @param coverage maps the lines that the patch series changes to instructions; null without a series
-     * @param ranOnBase receives the instructions that the programs run on the base, the kernel without the series
+     * @param ranOnBase the run's own {@link KernelRun#ranOnBase}. The tests add to it the instructions that their
+     *     programs run on the base, the kernel without the series
      */
     public record TreeContext(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
@@ -54,14 +55,14 @@ public record UserTests(
      * Reads the tests that the arguments name. Each argument is a program, a litmus file, a directory of litmus files,
      * or {@code -} for standard input.
      *
-     * @param linux the tree of {@code --tree}, or null
+     * @param kernelTree the directory of {@code --tree}, or null
      * @throws BadInput at the first mistake
      */
-    public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path linux) {
+    public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path kernelTree) {
         List<UserProgram> programs = new ArrayList<>();
         Set<Path> litmusFiles = new LinkedHashSet<>();
         for (Path argument : new LinkedHashSet<>(arguments)) {
-            Optional<UserProgram> program = UserProgram.parse(argument.toString(), linux);
+            Optional<UserProgram> program = UserProgram.parse(argument.toString(), kernelTree);
             if (program.isPresent()) {
                 programs.add(program.get());
             } else {
@@ -76,7 +77,8 @@ public record UserTests(
     }
 
     /**
-     * A copy with {@code exhaustive} replaced. Unlike {@link #read}, this allows it even if no test has a use for it.
+     * A copy with {@code exhaustive} replaced. {@link #read} rejects {@code --exhaustive} if no test has a use for it.
+     * {@code --watch} avoids that check with this method, since it reads only the files that the user has just saved.
      */
     public UserTests withExhaustive(boolean everyInstruction) {
         return new UserTests(litmus, everyInstruction, programs, compiled);

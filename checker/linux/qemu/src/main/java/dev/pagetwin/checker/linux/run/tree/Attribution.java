@@ -38,9 +38,8 @@ import java.util.function.BiFunction;
  */
 final class Attribution {
     /**
-     * Limits the builds for behaviour changes and other results that do not fail the run. Their bisection stops once
-     * this many kernels have been built, counting the builds for failures too. The limit is low because a few builds
-     * take as long as the whole search for failures.
+     * Building kernels is slow, so results that do not fail the run get few builds. Failures are bisected first. If
+     * this many kernels have been built by then, a behaviour change gets no build of its own.
      */
     private static final int MAX_BUILDS_FOR_CHANGES = 1;
 
@@ -146,9 +145,8 @@ final class Attribution {
         Progress progress = OverallProgress.unmeasured(context, "bisecting at " + name);
         try (KernelBuilder builder = leading.target().builder(context.withProgress(progress));
                 Guests guests = new Guests()) {
-            // Patches are indexed from 0, and after() gives the files as they are after that patch.
-            Build build =
-                    builder.build(series, series.patches().get(version - 1).after());
+            Series.Patch lastApplied = series.patches().get(version - 1);
+            Build build = builder.build(series, lastApplied.after());
             progress.at("testing", /* steps= */ 0, /* max= */ 0);
             for (CulpritQuery query : servedQueries) {
                 testVersion(query, version, guests.runner(query.session().vm(build)));

@@ -44,6 +44,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class Blame {
+    /** Some reports group source locations by the kind of failure. This is the kind in {@link #withChangedLine}. */
+    private static final String GENERIC_FAILURE_KIND = "Divergence";
+
     private final KernelPair pair;
     private final Session session;
     private final PatchReport patchReport;
@@ -118,7 +121,8 @@ final class Blame {
         }
         Finding finding = run.regressions().get(test.name());
         if (finding == null) {
-            // No program is shown to fail because of the series, so there is nothing to bisect with.
+            // This is not a failing program that the series is shown to cause. Bisection needs one to run on each
+            // build.
             return withChangedLine(test);
         }
         boolean isFirstOfItsTitle = bisectedTitles.add(finding.failure().title());
@@ -128,36 +132,53 @@ final class Blame {
         return needsBisection ? explainProgram(test, finding, run, base) : withChangedLine(test);
     }
 
-    /** Collects the evidence on a failing test program, and registers it for bisection. */
+    /**
+     * Collects the evidence on a failing test program, and registers it for bisection. All evidence is collected now,
+     * because the VMs are shut down by the time that bisection has found the patch.
+     */
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
-        Path file = test.counterexample();
-        KernelCex cex = run.failureReporter().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
+        KernelCex cex = run.failureReporter().cex(withSourceLines(finding), fileToReplay(test));
         FailingProgramRuns reruns = new FailingProgramRuns(pair, base);
-        PatchReport.CodeThatRan ran = changedCodeRunBy(finding, reruns);
-        PageStateExplainer pageStates = new PageStateExplainer(run);
-        TestResult withHtml = pageStates.withHtmlReport(test, finding, cex);
-        StateTable pages = pageStates.cachedTable(finding);
-        // Make and test the reproducer now. By the time that bisection has found the patch, the VMs are shut down.
-        Reproducers.Reproducer reproducer = file == null ? null : reruns.makeReproducer(cex, run);
-        // Tells the bisection which patches have code that the failure runs.
-        Hint hint = new Hint(
-                ran.suspect().patchesThatRan(session.series()),
-                blamesEarlierProgram(finding, ran.last()) ? "in an earlier program" : "in this program");
+        PatchReport.CodeThatRan changedCode = changedCodeRunBy(finding, reruns);
+
+        PageStateExplainer explainer = new PageStateExplainer(run);
+        TestResult explained = explainer.withHtmlReport(test, finding, cex);
+        StateTable pageStates = explainer.cachedTable(finding);
+
+        Reproducers.Reproducer reproducer = test.counterexample() == null ? null : reruns.makeReproducer(cex, run);
         bisectLater(
-                withHtml,
+                explained,
                 Symptom.ofFailure(finding),
-                hint,
-                (result, culprit) -> patchReport.explain(result, cex, pages, reproducer, ran, culprit));
-        return withHtml;
+                suspectedPatches(finding, changedCode),
+                (result, culprit) -> patchReport.explain(result, cex, pageStates, reproducer, changedCode, culprit));
+        return explained;
     }
 
-    /** Runs a failure's programs again, to see which changed lines they run. */
+    /** The file that a failure's replay command names. If no file was written, the name of the test stands in. */
+    private static Path fileToReplay(TestResult test) {
+        Path counterexample = test.counterexample();
+        return counterexample == null ? Path.of(test.name()) : counterexample;
+    }
+
+    /**
+     * Runs a failure's programs again, to see which changed lines they run. The last program is the one that fails. Any
+     * earlier programs ran before it in the same boot.
+     */
     private static PatchReport.CodeThatRan changedCodeRunBy(Finding finding, FailingProgramRuns reruns) {
         FindingCoverage instructions = new FindingCoverage(finding);
-        CoverageReport last = reruns.changedLinesOf(instructions::ofLastProgram);
-        CoverageReport earlier = reruns.changedLinesOf(instructions::ofEarlierPrograms);
-        CoverageReport suspect = blamesEarlierProgram(finding, last) ? earlier : last;
-        return new PatchReport.CodeThatRan(earlier, last, suspect);
+        CoverageReport ofLastProgram = reruns.changedLinesOf(instructions::ofLastProgram);
+        CoverageReport ofEarlierPrograms = reruns.changedLinesOf(instructions::ofEarlierPrograms);
+        CoverageReport ofBlamedProgram =
+                blamesEarlierProgram(finding, ofLastProgram) ? ofEarlierPrograms : ofLastProgram;
+        return new PatchReport.CodeThatRan(ofEarlierPrograms, ofLastProgram, ofBlamedProgram);
+    }
+
+    /** A hint for the bisection: the patches whose code the blamed program runs. */
+    private Hint suspectedPatches(Finding finding, PatchReport.CodeThatRan changedCode) {
+        CoverageReport ofBlamedProgram = changedCode.suspect();
+        return new Hint(
+                ofBlamedProgram.patchesThatRan(session.series()),
+                blamesEarlierProgram(finding, changedCode.last()) ? "in an earlier program" : "in this program");
     }
 
     /**
@@ -199,9 +220,10 @@ final class Blame {
     private TestResult withChangedLine(TestResult test) {
         // A failure that has a location but no counterexample file comes from a test that the user has written.
         boolean pointsIntoUsersTest = test.location() != null && test.counterexample() == null;
-        return test.isNewFailure() && !pointsIntoUsersTest
-                ? LikeliestLine.addTo(
-                        test, /* rule= */ "Divergence", coverage, /* isOfBlamedPatch= */ hunk -> true)
-                : test;
+        if (!test.isNewFailure() || pointsIntoUsersTest) {
+            return test;
+        }
+        // No patch is blamed yet, so the hunks of all patches are equally suspect.
+        return LikeliestLine.addTo(test, GENERIC_FAILURE_KIND, coverage, /* isOfBlamedPatch= */ hunk -> true);
     }
 }

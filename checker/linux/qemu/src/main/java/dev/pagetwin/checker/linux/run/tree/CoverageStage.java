@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -21,6 +22,8 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -38,8 +41,8 @@ import java.util.function.UnaryOperator;
  * </ol>
  */
 record CoverageStage(KernelPair pair) {
-    /** The search for deleted lines runs twice: on the base, and then on the patched kernel. */
-    private static final int SEARCH_COUNT = 2;
+    /** Two searches share the budget for deleted lines: {@link #searchBase} and {@link #searchPatched}. */
+    private static final int SEARCHES_SHARING_BUDGET = 2;
 
     /** The coverage of added and deleted lines. */
     CoverageReport measure(SeriesResults results) {
@@ -57,8 +60,9 @@ record CoverageStage(KernelPair pair) {
             return results;
         }
         BitSet executed = (BitSet) results.ranOnBase().clone();
-        // Measure with a fresh runner. The old runner's coverage depends on which results were cached, and the report
-        // must not depend on the cache. Closing the old runner frees its booted VMs for the fresh runner.
+        // A runner remembers all code that it has run. The base's runner has skipped the programs whose results were
+        // cached, so what it remembers depends on the cache. The report must not, so measure with a fresh runner.
+        // Closing the old runner frees its booted VMs for the fresh runner.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
@@ -93,10 +97,12 @@ record CoverageStage(KernelPair pair) {
         session.summary().detailNote(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
         SeriesResults baseResults = searchBase(base, deletedCodeNotRun, earlier, budgets);
         SeriesResults results = earlier.plus(baseResults);
-        if (baseResults.callsReachingPatch().isEmpty() || !session.canStillPass(results)) {
+        // searchBase() has treated the deleted lines as its "patch".
+        List<State> callsReachingDeletedLines = baseResults.callsReachingPatch();
+        if (callsReachingDeletedLines.isEmpty() || !session.canStillPass(results)) {
             return results;
         }
-        return results.plus(searchPatched(baseResults.callsReachingPatch(), results, budgets));
+        return results.plus(searchPatched(callsReachingDeletedLines, results, budgets));
     }
 
     /** Whether the coverage is too low now, and would be high enough if these instructions of the base ran too. */
@@ -107,12 +113,15 @@ record CoverageStage(KernelPair pair) {
     }
 
     /**
-     * Searches the base for calls that run the {@code wanted} instructions. A search always compares a tested kernel
-     * with a base. Here the base is passed as both, so that none of its bugs counts as new.
+     * Searches the base for calls that run the {@code wanted} instructions.
+     *
+     * <p>{@link KernelSearch} can only aim at the changed code of a patched kernel. So this method pretends that the
+     * base is a patched kernel, whose patch changes the wanted instructions. The search then compares the base with
+     * itself, and so none of the base's bugs counts as new.
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
-        Session furtherSession = pair.session()
-                .forFurtherSearch("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        Budget budget = budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCHES_SHARING_BUDGET);
+        Session furtherSession = pair.session().forFurtherSearch("for deleted lines", budget);
         Predicate<BitSet> needsMoreCoverage = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
         KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
                 furtherSession.kernels(),
@@ -122,13 +131,12 @@ record CoverageStage(KernelPair pair) {
                 needsMoreCoverage,
                 /* firstTransitions= */ List.of(),
                 /* changedSourceFunctions= */ Set.of());
-        // The search aims at "changed code", so declare the wanted instructions as changed.
-        VmConfig vm = base.vm().withChangedCode(wanted);
-        List<State> callsReachingPatch = new ArrayList<>();
+        VmConfig baseAsPatched = base.vm().withChangedCode(wanted);
+        List<State> callsReachingWanted = new ArrayList<>();
+        Consumer<KernelRun> search = run -> callsReachingWanted.addAll(new KernelSearch(run).check(tree));
         try (Guests guests = new Guests()) {
-            Runner runner = guests.runner(vm);
-            KernelRun finishedRun = furtherSession.run(
-                    vm, runner, base, run -> callsReachingPatch.addAll(new KernelSearch(run).check(tree)));
+            Runner runner = guests.runner(baseAsPatched);
+            KernelRun finishedRun = furtherSession.run(baseAsPatched, runner, base, search);
             // finishedRun is null if the base has not booted.
             BaseFailures failures = finishedRun == null
                     ? BaseFailures.NONE
@@ -138,7 +146,7 @@ record CoverageStage(KernelPair pair) {
                     /* ranOnPatched= */ new BitSet(),
                     /* ranOnBase= */ runner.coverage(),
                     /* samplePrograms= */ List.of(),
-                    callsReachingPatch,
+                    /* callsReachingPatch= */ callsReachingWanted,
                     failures);
         }
     }
@@ -148,15 +156,17 @@ record CoverageStage(KernelPair pair) {
      * failures, the inconclusive results, and the differences in behaviour from the base.
      */
     private SeriesResults searchPatched(List<State> calls, SeriesResults earlier, Budgets budgets) {
-        Session furtherSession = pair.session()
-                .forFurtherSearch(
-                        "for deleted lines", budgets.forSearchFromKnownCalls(Budgets.Purpose.DELETED_LINES, SEARCH_COUNT));
+        Budget budget = budgets.forSearchFromKnownCalls(Budgets.Purpose.DELETED_LINES, SEARCHES_SHARING_BUDGET);
+        Session furtherSession = pair.session().forFurtherSearch("for deleted lines", budget);
         KernelSearch.Indexing indexing = budgets.indexingOfFurtherSearch();
-        SeriesResults results = pair.runInNewSession(
-                furtherSession, earlier, (rebooted, run) -> rebooted.search(run, indexing, earlier, calls));
+        BiConsumer<KernelPair, KernelRun> search = (newPair, run) -> newPair.search(run, indexing, earlier, calls);
+        SeriesResults results = pair.runInNewSession(furtherSession, earlier, search);
+
         List<TestResult> behaviourChanges = furtherSession.summary().changes();
         pair.session().summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", behaviourChanges);
-        return results.withTests(results.problems()).plusTests(behaviourChanges);
+        List<TestResult> testsToKeep = new ArrayList<>(results.problems());
+        testsToKeep.addAll(behaviourChanges);
+        return results.withTests(testsToKeep);
     }
 
     /** Whether enough changed lines have run for {@code --fail-under}. */
@@ -177,6 +187,7 @@ record CoverageStage(KernelPair pair) {
     private record RunningBase(Runner runner) implements DeletedLines.Base {
         @Override
         public void boot(BitSet executed) {
+            // Code that the kernel runs while it boots counts as covered too.
             runner.vm().bootTrace().addCoverageSincePauseTo(executed);
         }
 
