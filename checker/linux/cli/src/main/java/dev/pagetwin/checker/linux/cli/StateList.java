@@ -107,7 +107,7 @@ final class StateList {
             return List.of();
         }
         // The test program builds the start state, reports the states of the pages, and reads their contents back.
-        Program buildAndReport = space.programFollowedBy(space.observationCalls(/* withCounters= */ false));
+        Program buildAndReport = space.programFollowedBy(space.observationCalls(/* withVmasAndCounters= */ false));
         Program program = buildAndReport.followedBy(space.readBackCalls());
         // The program pauses at its end. If it did not get that far, the state could not be built.
         Outcome outcome = runner.pauseAfter(program);

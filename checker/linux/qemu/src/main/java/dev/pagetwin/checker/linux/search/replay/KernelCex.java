@@ -87,8 +87,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     }
 
     /**
-     * Returns the heading for the program at an index, as a list of one line. The heading says what role the program
-     * plays in the failure. The list is empty if the finding has only one program.
+     * Returns the lines to print above the program at an index. If the finding has several programs, that is one line,
+     * such as "Program 2 follows in the same boot, and fails:". A single program needs no heading, so there are none.
      */
     public static List<String> heading(Finding finding, int index) {
         if (finding.earlier().isEmpty()) {
@@ -143,10 +143,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /**
      * The inverse of {@link #print()}.
      *
+     * @param fileName the name by which error messages refer to the text
      * @throws BadInput with the file's name, the line, what was found and what was expected
      */
-    public static KernelCex parse(String name, String text) {
-        return parse(name, text.lines().toList(), IntUnaryOperator.identity());
+    public static KernelCex parse(String fileName, String text) {
+        return parse(fileName, text.lines().toList(), IntUnaryOperator.identity());
     }
 
     /**
@@ -156,12 +157,13 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      *     is embedded in a mail
      * @throws BadInput if the lines are malformed
      */
-    public static KernelCex parse(String name, List<String> lines, IntUnaryOperator toFileLineNumber) {
-        KernelCexParser parser = new KernelCexParser(lines);
+    public static KernelCex parse(String fileName, List<String> lines, IntUnaryOperator toFileLineNumber) {
+        CexLineReader reader = new CexLineReader(lines);
         try {
-            return parser.parse();
+            return new KernelCexParser(reader).parse();
         } catch (IllegalArgumentException e) {
-            throw new BadInput(name + ":" + toFileLineNumber.applyAsInt(parser.lineNumber()) + ": " + e.getMessage());
+            int line = toFileLineNumber.applyAsInt(reader.lineNumber());
+            throw new BadInput(fileName + ":" + line + ": " + e.getMessage());
         }
     }
 }

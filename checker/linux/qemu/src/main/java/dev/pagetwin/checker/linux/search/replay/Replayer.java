@@ -27,11 +27,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * consists of steps of pagetwin's Java model is first translated into system calls, by {@link StepReplay}.
  *
  * @param runner runs the kernel under test
- * @param base runs the kernel without the patch, or is null. A call that works only on that kernel is a
+ * @param unpatchedRunner runs the kernel without the patch, or is null. A call that works only on that kernel is a
  *     <em>regression</em>
- * @param kernel the features of the kernel under test
+ * @param features what the kernel under test supports
  */
-public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel) {
+public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabilities features) {
     /** The reason for skipping a test of a slab leak, on a kernel that cannot count its slab objects. */
     public static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
@@ -55,36 +55,39 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      * kernel. So the replay also tries other values of {@code delay} (when the racing call is preempted) and
      * {@code fail-nth} (which allocation fails).
      *
-     * @param wanted the kernel code of interest. Other timings are tried only if the program runs some of this code,
-     *     or if the set is empty
+     * @param codeOfInterest kernel instructions, such as those that a patch changes. Other timings are tried only if
+     *     the program runs some of them. With {@link Code#NONE}, that restriction does not apply
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if a kernel does not boot
      */
-    public Result replay(KernelInput input, Code wanted) {
+    public Result replay(KernelInput input, Code codeOfInterest) {
         if (input instanceof KernelInput.Steps steps) {
-            StepReplay.Result result = StepReplay.replay(runner, kernel, steps.cex());
+            StepReplay.Result result = StepReplay.replay(runner, features, steps.cex());
             Finding finding = result.finding();
             return new Result(result.end(), result.message(), finding == null ? List.of() : List.of(finding));
         }
         KernelCex cex = ((KernelInput.Calls) input).cex();
         String missing = missingRequirement(cex);
-        return missing == null ? replayCalls(cex, wanted) : new Result(ReplayEnd.NOT_APPLICABLE, "needs " + missing);
+        if (missing != null) {
+            return new Result(ReplayEnd.NOT_APPLICABLE, "needs " + missing);
+        }
+        return replayCalls(cex, codeOfInterest);
     }
 
     /** A feature that a counterexample needs and this kernel lacks, or null. */
     private @Nullable String missingRequirement(KernelCex cex) {
         for (Program program : cex.finding().programs()) {
-            Feature missing = kernel.missingFeatureFor(program);
+            Feature missing = features.missingFeatureFor(program);
             if (missing != null) {
-                return missing.text() + ": " + kernel.missing().get(missing);
+                return missing.text() + ": " + features.missing().get(missing);
             }
         }
-        return cex.pageSize() == kernel.pageSize() ? null : "pages of " + cex.pageSize() / 1024 + " KB";
+        return cex.pageSize() == features.pageSize() ? null : "pages of " + cex.pageSize() / 1024 + " KB";
     }
 
-    private Result replayCalls(KernelCex cex, Code wanted) {
+    private Result replayCalls(KernelCex cex, Code codeOfInterest) {
         Finding recorded = cex.finding();
-        RetimedReplay replay = RetimedReplay.of(runner, recorded, wanted);
+        RetimedReplay replay = RetimedReplay.of(runner, recorded, codeOfInterest);
         List<Finding> failures = new ArrayList<>(replay.failures());
         Finding regression = findRegression(recorded, replay.outcomeAsRecorded());
         if (regression != null) {
@@ -101,29 +104,29 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     /**
      * Returns the programs of system calls that {@link #replay} runs for a counterexample.
      *
-     * @throws IllegalArgumentException if its steps cannot be translated into system calls, so that a replay skips it
+     * @throws IllegalArgumentException if its steps cannot be translated into system calls. A replay reports such a
+     *     counterexample as SKIP
      */
     public List<Program> programs(KernelInput input) {
         if (input instanceof KernelInput.Calls calls) {
             return calls.cex().finding().programs();
         }
         try {
-            return List.of(Translator.translate(((KernelInput.Steps) input).cex(), kernel));
+            return List.of(Translator.translate(((KernelInput.Steps) input).cex(), features));
         } catch (Untranslatable e) {
             throw new IllegalArgumentException(input.name() + " is a SKIP", e);
         }
     }
 
-    /**
-     * Returns a regression that the recorded programs show, or null if there is none. If {@code base} is null, there is
-     * no kernel to compare with. The outcome is then checked only for the regression that the file records, if any.
-     */
+    /** Returns a regression that the recorded programs show, or null if there is none. */
     private @Nullable Finding findRegression(Finding recorded, Outcome outcome) {
-        Runner unpatched = base;
-        if (unpatched == null) {
-            return Regression.isShownBy(outcome, recorded.failure()) ? recorded : null;
+        Runner unpatched = unpatchedRunner;
+        if (unpatched != null) {
+            return new PatchComparison(runner, unpatched).findRegression(recorded.earlier(), recorded.program());
         }
-        return new PatchComparison(runner, unpatched).findRegression(recorded.earlier(), recorded.program());
+        // With no kernel to compare with, a new regression cannot be found. But if the file records one, this run may
+        // show the same wrong value or early end again.
+        return Regression.isShownBy(outcome, recorded.failure()) ? recorded : null;
     }
 
     /**
@@ -133,7 +136,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      * @param otherTimingsNote the end of the message, which says how many other timings were tried
      */
     private Result resultWithoutFailure(KernelCex cex, Outcome outcome, String otherTimingsNote) {
-        if (!kernel.countsSlabs() && recordsSlabLeak(cex)) {
+        if (!features.countsSlabs() && recordsSlabLeak(cex)) {
             return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
         }
         String whyAbandoned = outcome.whyAbandoned();

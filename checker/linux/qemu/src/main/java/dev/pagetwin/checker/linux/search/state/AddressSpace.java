@@ -18,9 +18,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A test program under construction, together with the VMAs that the specification predicts after its calls. The search
- * for kernel bugs uses it to build the programs that a kernel runs. Immutable: {@link #then} returns a new address
- * space.
+ * The address spaces of a test's processes, together with the calls that create them. Nothing runs here: the
+ * specification predicts the VMAs. The search for kernel bugs builds a test program by adding calls with {@link #then},
+ * which returns a new object, and finally gives the {@link #program} to a kernel.
  *
  * <p>Each test is about one range of pages, called "the folio" even if it consists of small pages. A {@link Move} is a
  * call whose pages are given relative to the folio, such as "mprotect the head page". A test is built in three stages:
@@ -29,24 +29,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #of} gives the calls that map the folio, and bring it into the wanted {@link State}, such as "swapped
  *       out and shared".
  *   <li>{@link #place} turns the move to be tested into a call with real page numbers.
- *   <li>{@link #observationCalls} and {@link #readBackCalls} give the calls that end the test: they report the states of the
- *       pages, swap the pages out, and read them again.
+ *   <li>{@link #observationCalls} and {@link #readBackCalls} give the calls that end the test: they report the states
+ *       of the pages, swap the pages out, and read them again.
  * </ol>
  */
 public final class AddressSpace {
 
     private final Capabilities kernel;
     /** Where the folio is mapped at first, and where calls may move it. */
-    private final Mapping mapping;
-    /** The calls of the program so far, without the setup call that holds the program's settings. */
+    private final Mapping layout;
+    /** The calls so far. In the program they follow the setup call, which holds the program's settings. */
     private final List<Call> calls;
 
-    /** The specification's model of the processes and their VMAs, after the calls. */
+    /** The specification's model of the processes and their VMAs, after the calls. It also keeps the setup call. */
     private final Memory memory;
 
-    private AddressSpace(Capabilities kernel, Mapping mapping, List<Call> calls, Memory memory) {
+    private AddressSpace(Capabilities kernel, Mapping layout, List<Call> calls, Memory memory) {
         this.kernel = kernel;
-        this.mapping = mapping;
+        this.layout = layout;
         this.calls = calls;
         this.memory = memory;
     }
@@ -54,8 +54,8 @@ public final class AddressSpace {
     // Building the program.
 
     /** An address space with no VMA yet. */
-    static AddressSpace empty(Capabilities kernel, Mapping mapping) {
-        return new AddressSpace(kernel, mapping, List.of(), Memory.initial(mapping.setup()));
+    static AddressSpace empty(Capabilities kernel, Mapping layout) {
+        return new AddressSpace(kernel, layout, List.of(), Memory.initial(layout.setup()));
     }
 
     /** Returns an address space whose program reaches {@code state}, or null if one of its calls cannot be made. */
@@ -87,14 +87,20 @@ public final class AddressSpace {
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
         Memory after = predictIfSupported(new Program(memory.setup(), furtherCalls));
         List<Call> allCalls = programFollowedBy(furtherCalls).calls();
-        if (after != null) {
-            AddressSpace next = new AddressSpace(kernel, mapping, allCalls, after);
-            return next.processes().isEmpty() ? null : next;
+        if (after == null) {
+            return retryAsUnchecked(allCalls);
         }
+        AddressSpace next = new AddressSpace(kernel, layout, allCalls, after);
+        return next.processes().isEmpty() ? null : next;
+    }
+
+    /** Builds the program again with the setting {@link Arg#UNCHECKED}. Gives up if it has that setting already. */
+    private @Nullable AddressSpace retryAsUnchecked(List<Call> allCalls) {
         if (memory.isUnchecked()) {
             return null;
         }
-        return rebuiltWith(memory.setup().with(Arg.UNCHECKED, true), allCalls);
+        Call uncheckedSetup = memory.setup().with(Arg.UNCHECKED, true);
+        return rebuiltWith(uncheckedSetup, allCalls);
     }
 
     /**
@@ -121,7 +127,8 @@ public final class AddressSpace {
      * Returns null as {@link #then(List)} does.
      */
     public @Nullable AddressSpace rebuiltWith(Call setup, List<Call> allCalls) {
-        return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(allCalls);
+        AddressSpace empty = new AddressSpace(kernel, layout, List.of(), Memory.initial(setup));
+        return empty.then(allCalls);
     }
 
     // The program so far, and its effect.
@@ -148,9 +155,9 @@ public final class AddressSpace {
         return memory;
     }
 
-    /** Returns a view that finds the address ranges in which the folio's pages are now. */
+    /** Returns a view of the live processes, and of the address ranges in which they have the folio's pages now. */
     FolioWindows windows() {
-        return new FolioWindows(mapping, memory, calls);
+        return new FolioWindows(layout, memory, calls);
     }
 
     /** Returns the numbers of the live processes, in ascending order. */
@@ -187,7 +194,7 @@ public final class AddressSpace {
 
     /** Returns the call that a move stands for if the folio is taken to be the given range. */
     Call place(Move move, Range folio) {
-        return new MovePlacer(mapping, memory, calls).place(move, folio);
+        return new MovePlacer(layout, memory, calls).place(move, folio);
     }
 
     /**
@@ -203,9 +210,13 @@ public final class AddressSpace {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
-    /** Returns the calls that report the states of the pages, and if asked also the VMAs and the system's counters. */
-    public List<Call> observationCalls(boolean withCounters) {
-        return helperCalls().observation(withCounters);
+    /**
+     * Returns the calls that report the states of the pages.
+     *
+     * @param withVmasAndCounters whether they also report the VMAs and the system's counters
+     */
+    public List<Call> observationCalls(boolean withVmasAndCounters) {
+        return helperCalls().observation(withVmasAndCounters);
     }
 
     /**
@@ -213,7 +224,7 @@ public final class AddressSpace {
      * or with hugetlb, a last call checks the kernel's accounting.
      */
     public List<Call> readBackCalls() {
-        return new ReadBackCalls(this, mapping.mmap()).build();
+        return new ReadBackCalls(this, layout.mmap()).build();
     }
 
     /** Returns an observe call for a value of {@link Arg#VIEW}, such as {@code process} or {@code system}. */
@@ -226,6 +237,7 @@ public final class AddressSpace {
         return helperCalls().awaitIo();
     }
 
+    /** Returns the factory of the calls that surround the tested one, such as those that observe or evict pages. */
     HelperCalls helperCalls() {
         return new HelperCalls(this, kernel);
     }
@@ -234,11 +246,11 @@ public final class AddressSpace {
 
     /** Returns the calls so far, followed by calls that report the states of the pages. */
     public Program programWithPageReport() {
-        return programFollowedBy(observationCalls(/* withCounters= */ false));
+        return programFollowedBy(observationCalls(/* withVmasAndCounters= */ false));
     }
 
     /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
     public Program comparisonProgram() {
-        return programFollowedBy(observationCalls(/* withCounters= */ true)).followedBy(readBackCalls());
+        return programFollowedBy(observationCalls(/* withVmasAndCounters= */ true)).followedBy(readBackCalls());
     }
 }

@@ -2,11 +2,8 @@ package dev.pagetwin.checker.linux.search.state;
 
 import dev.pagetwin.checker.common.host.Resource;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -14,8 +11,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code folio} (small, mthp, pmd...). A {@link StartState} describes these pages by one {@link Value} of each
  * dimension. The dimensions are read from the resource {@code dimensions.txt}.
  *
- * @param describesPage whether the dimension is about the page itself. The search tests all triples of values of such
- *     dimensions, but only all pairs of the others
+ * @param describesPage whether the dimension is about the page itself, as {@code backing} is, and not about its
+ *     surroundings. The search tests all triples of values of such dimensions, but only all pairs of the others
  * @param rare whether the non-default values are slow or weaken the checks. The search then uses them only where it
  *     needs them to test a pair
  * @param values the possible values, with the default first
@@ -29,15 +26,25 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
             ALL.stream().flatMap(dimension -> dimension.values.stream()).toList();
 
     /**
-     * One value of a dimension.
+     * One value of a dimension. For example, {@code dimensions.txt} defines {@code backing=private} by these lines:
+     *
+     * <pre>{@code
+     * private map=private: a private mapping of the file
+     *   shows [ptes!=absent contents!=zero] anon
+     * }</pre>
+     *
+     * <p>The first line has the name, the settings and the meaning. Each further line begins with {@code needs},
+     * {@code steps} or {@code shows}, and adds to the list of that name. The part in brackets is a {@link Guarded
+     * guard}.
      *
      * @param id its index in {@link #VALUES}
-     * @param dimension an index in {@link #ALL}
+     * @param dimension the index of its dimension in {@link #ALL}
      * @param meaning a description for the user
-     * @param settings arguments for the test program's first two calls, setup and mmap, such as {@code order=2}
-     * @param needs the conditions that other dimensions must meet, such as {@code place!=swap}
-     * @param steps the calls after the mmap that bring the pages into this condition
-     * @param shows what the kernel should then report about the pages
+     * @param settings arguments for the test program's first two calls, setup and mmap
+     * @param needs what the value requires of other dimensions. Each item is a list of conditions that must all hold,
+     *     such as {@code place!=swap} and {@code tags=none}
+     * @param steps the calls after the mmap that give the pages this value
+     * @param shows what the kernel must then report about the pages, which confirms that the steps have worked
      */
     public record Value(
             int id,
@@ -52,6 +59,12 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
         /** Whether this value turns off the check of what the program reads against the specification. */
         public boolean makesReadsUnchecked() {
             return settings.contains("unchecked=yes");
+        }
+
+        /** Returns the index of this value within its dimension. The default has index 0. */
+        int indexInDimension() {
+            Value defaultValue = ALL.get(dimension).values.get(0);
+            return id - defaultValue.id;
         }
 
         @Override
@@ -78,61 +91,14 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
     public record Guarded<T>(List<String> guard, T item) {}
 
     /**
-     * The condition that a dimension has any of the listed values.
-     *
-     * @param dimension an index in {@link #ALL}
-     * @param mask bit n is set if the dimension's n-th value satisfies the condition
-     */
-    record Condition(int dimension, long mask) {
-        private static final Map<String, Condition> PARSED = new ConcurrentHashMap<>();
-
-        /** The condition that the value's dimension has exactly this value. */
-        static Condition is(Value value) {
-            return new Condition(value.dimension, 1L << position(value));
-        }
-
-        /** Parses {@code place=swap,mapped} or {@code place!=swap}. */
-        static Condition parse(String text) {
-            return PARSED.computeIfAbsent(text, unused -> {
-                // "place!=swap,mapped" splits into "place", "swap" and "mapped".
-                String[] words = text.split("!?=|,");
-                String dimensionName = words[0];
-                // Each value has a bit of its own, so the sum is the union of the bits.
-                long mask = Stream.of(words)
-                        .skip(1)
-                        .map(valueName -> value(dimensionName + "=" + valueName))
-                        .mapToLong(listed -> is(listed).mask)
-                        .sum();
-                return new Condition(ALL.indexOf(named(dimensionName)), text.contains("!=") ? ~mask : mask);
-            });
-        }
-
-        Condition negated() {
-            return new Condition(dimension, ~mask);
-        }
-
-        /** Whether the condition holds in a state, given as one value for each dimension. */
-        boolean holdsIn(List<Value> values) {
-            long bitOfValue = 1L << position(values.get(dimension));
-            return (mask & bitOfValue) != 0;
-        }
-
-        /** Returns the index of a value within its dimension. */
-        private static int position(Value value) {
-            return value.id - ALL.get(value.dimension).values.get(0).id;
-        }
-    }
-
-    /**
      * Parses a text such as {@code folio=pmd}.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
     public static Value value(String text) {
         String[] parts = text.split("=", 2);
-        // If the text has no "=", both names are the whole text.
         String dimensionName = parts[0];
-        String valueName = parts[parts.length - 1];
+        String valueName = text.contains("=") ? parts[1] : text;
         return find(named(dimensionName).values, Value::name, valueName, text);
     }
 

@@ -15,19 +15,27 @@ import java.util.List;
  * in "mprotect the head page".
  *
  * <p>A call such as mremap also needs a destination. The test's program has up to three <em>windows</em>, which are
- * address ranges of the folio's size. For a folio of 4 pages, they begin at page 0 (where the folio is at first), at
- * page 4 (adjacent) and at page 9 (misaligned). Addresses ({@code va}) are page numbers.
+ * address ranges of the folio's size. Addresses ({@code va}) are page numbers. For a folio of 4 pages:
+ *
+ * <pre>
+ * pages 0 to 3    where the folio is at first
+ * pages 4 to 7    the destination BESIDE
+ * pages 9 to 12   the destination FAR, which is not aligned to the folio's size
+ * </pre>
+ *
+ * <p>{@link Call#with} ignores an argument that the call does not take. So this class simply sets every argument on
+ * every call.
  *
  * @param mapping the windows, and the mmap that first mapped the folio
  * @param memory the processes and VMAs that the specification predicts before the move
  * @param earlierCalls the calls that led to that state
  */
 record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
-    /** The index in {@link Mapping#windows} of the window that directly follows the first. */
-    private static final int ADJACENT_WINDOW = 1;
+    /** Indexes in {@link Mapping#windows}. */
+    private static final int BESIDE_WINDOW = 1, FAR_WINDOW = 2;
 
-    /** The index in {@link Mapping#windows} of the window that is not aligned to the folio's size. */
-    private static final int MISALIGNED_WINDOW = 2;
+    /** The value of an argument that a call leaves out. */
+    private static final int DEFAULT_VALUE = 0;
 
     /** The number of pages to which an access to a very large folio is cut, to save time. */
     private static final int SHORTENED_ACCESS_PAGES = 2;
@@ -40,31 +48,33 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
             // The call's own arguments name its pages already.
             return move.call();
         }
-        Call call = move.type() == CallType.MMAP ? firstMmapWithToggledArgs(move.call()) : move.call();
+        Call call = move.type() == CallType.MMAP ? variantOfFirstMmap(move.call()) : move.call();
         if (!memory.isAlive(call.mm())) {
             return call;
         }
-        Call placed = withRemainingArgs(withAddresses(call, move, folio), move);
+        Call placed = withOtherArgs(withAddresses(call, move, folio), move);
         // In an unchecked program the specification does not predict results, so no error is expected either.
         return memory.isUnchecked() ? placed : Errors.withDocumentedError(memory, placed);
     }
 
     /**
-     * Returns the mmap that first mapped the folio, with some arguments changed. Each argument of {@code toggles} is
-     * set, or is reset to its default (0) if the first mmap has that value already. So the move {@code mmap mte=yes}
-     * maps an untagged folio again with tags, and a tagged folio without tags.
+     * Returns the mmap that first mapped the folio, changed in each argument that {@code changes} has. For example, the
+     * move {@code mmap mte=yes} maps an untagged folio again with tags. If the folio had tags already, that would
+     * change nothing, so it is mapped without tags instead.
      */
-    private Call firstMmapWithToggledArgs(Call toggles) {
+    private Call variantOfFirstMmap(Call changes) {
         Call mmap = mapping.mmap();
         for (Arg arg : CallType.MMAP.args()) {
-            if (toggles.has(arg)) {
-                mmap = mmap.with(arg, mmap.get(arg) == toggles.get(arg) ? 0 : toggles.get(arg));
+            if (changes.has(arg)) {
+                int requested = changes.get(arg);
+                boolean wouldChangeNothing = mmap.get(arg) == requested;
+                mmap = mmap.with(arg, wouldChangeNothing ? DEFAULT_VALUE : requested);
             }
         }
         return mmap;
     }
 
-    /** Fills in the call's pages, its file offset and its destination. A call ignores those that it does not take. */
+    /** Fills in the call's pages, its file offset and its destination. */
     private Call withAddresses(Call call, Move move, Range folio) {
         Range range = pagesOf(move, folio);
         int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
@@ -84,8 +94,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
             case MIDDLE -> folio.page(size / 2);
             case TAIL -> folio.page(size - 1);
             case INNER -> move.type().takes(Arg.LEN) ? middleHalf(folio) : folio.page(size / 2);
-            // The pages right after the first window. They start earlier if they would exceed the program's addresses.
-            case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
+            case NEXT -> rangeAfterFirstWindow(folio);
         };
         boolean isAccessToVeryLargeFolio = move.type().isMemoryAccess() && size > FolioWindows.MAX_ACCESSED_PAGES;
         if (isAccessToVeryLargeFolio) {
@@ -99,22 +108,31 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         return new Range(folio.mm(), folio.va() + folio.len() / 4, (folio.len() + 1) / 2);
     }
 
+    /** Returns the pages right after the first window. They start earlier if the program has too few addresses. */
+    private Range rangeAfterFirstWindow(Range folio) {
+        int size = folio.len();
+        int endOfFirstWindow = size;
+        int lastPossibleStart = memory.pages() - size;
+        return new Range(folio.mm(), Math.min(endOfFirstWindow, lastPossibleStart), size);
+    }
+
     /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
     private static int fileOffset(Move move, Range range, Range folio, Vma vma) {
         if (vma.fileBacked()) {
             return vma.offset();
         }
-        // The VMA has no file offset, so choose one. Pages within the folio use their index in it. The part NEXT lies
-        // outside the folio, and uses its page number.
-        return move.part() == Part.NEXT ? range.va() : range.va() - folio.va();
+        // No file is mapped here. Pretend that the file begins with the folio, so that the folio's third page has
+        // offset 2. NEXT does not follow the folio when that moves, so it counts from the first window, at page 0.
+        int startOfFile = move.part() == Part.NEXT ? 0 : folio.va();
+        return range.va() - startOfFile;
     }
 
     /** Returns the page to which a move takes {@code range}. Calls that move no pages ignore it. */
     private int destination(Move move, Range range, Range folio) {
         int indexInFolio = range.va() - folio.va();
         return switch (move.to()) {
-            case BESIDE -> destinationWindowStart(ADJACENT_WINDOW, folio) + indexInFolio;
-            case FAR -> destinationWindowStart(MISALIGNED_WINDOW, folio) + indexInFolio;
+            case BESIDE -> destinationWindowStart(BESIDE_WINDOW, folio) + indexInFolio;
+            case FAR -> destinationWindowStart(FAR_WINDOW, folio) + indexInFolio;
             case WITHIN -> {
                 // mremap grows the VMA in place. Other calls move a page to the other end of the folio.
                 if (move.type() == CallType.MREMAP) {
@@ -135,7 +153,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
     }
 
     /** Fills in the arguments that only a few calls take: those of mremap, migration, fork and swap devices. */
-    private Call withRemainingArgs(Call call, Move move) {
+    private Call withOtherArgs(Call call, Move move) {
         int pagesToGrow = move.to() == Move.Destination.WITHIN ? 1 : 0;
         int swapDevice =
                 call.has(Arg.SWAP) ? call.get(Arg.SWAP) : memory.setup().get(Arg.SWAP);
@@ -145,12 +163,13 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
                 .with(Arg.SWAP, swapDevice);
     }
 
-    /** Migrations alternate between the two NUMA nodes, so that each one moves the pages. */
+    /** Migrations go to NUMA node 1, then to node 0, then to 1 again and so on, so that each one moves the pages. */
     private int nextMigrationNode() {
         long migrations = earlierCalls.stream()
                 .filter(earlier -> earlier.type() == CallType.MIGRATE)
                 .count();
-        return migrations % 2 == 0 ? 1 : 0;
+        boolean lastWentToNode1 = migrations % 2 == 1;
+        return lastWentToNode1 ? 0 : 1;
     }
 
     /**

@@ -40,7 +40,7 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
             return null;
         }
         List<Call> observation = new ArrayList<>(after.awaitIoCalls());
-        observation.addAll(after.observationCalls(/* withCounters= */ false));
+        observation.addAll(after.observationCalls(/* withVmasAndCounters= */ false));
         observation.add(after.observeCall("file"));
         // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
         Call drain = from.helperCalls().drainLruBatches();

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
  *
  * <p>A test is about one folio. Its program has a few address ranges of the folio's size, the <em>windows</em>, between
  * which calls such as mremap can move the folio. To save time, only a few sample pages of each window are read.
+ *
+ * <p>Some calls make sense only for some VMAs. Such a call is added only if {@link Memory#defines} it, which means that
+ * the specification says what the call must do.
  */
 final class ReadBackCalls {
     /** The byte that is stored to test whether a page is write-protected. The tested calls never store this value. */
@@ -48,8 +51,9 @@ final class ReadBackCalls {
         List<Call> calls = new ArrayList<>();
         if (processes.size() > 1) {
             // MADV_PAGEOUT skips a page that two processes map. So all processes but the survivor read their pages and
-            // exit. The windows are ordered by process, with those of the survivor first.
-            List<Range> otherWindows = windows.subList(survivorWindows.size(), windows.size());
+            // exit.
+            List<Range> otherWindows =
+                    windows.stream().filter(window -> window.mm() != survivor).toList();
             calls.addAll(evictAndRead(otherWindows));
             for (int mm : processes.subList(1, processes.size())) {
                 calls.add(Call.of(CallType.EXIT).with(Arg.MM, mm));
@@ -58,13 +62,19 @@ final class ReadBackCalls {
         calls.addAll(evictAndRead(survivorWindows));
         calls.addAll(mapAndReadSharedFile(survivor));
         if (memory.usesHugetlb() || space.hasCalled(CallType.MLOCK)) {
-            // A last call checks the kernel's accounting of huge or locked pages. VMLCK reads VmLck from
-            // /proc/self/status. MUNMAP_ALL unmaps everything, and then reads what VmLck and HugetlbPages still count.
-            CallType accountingCheck =
-                    memory.usesHugetlb() || memory.isUnchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK;
-            calls.add(space.helperCalls().byFirstProcess(accountingCheck));
+            calls.add(space.helperCalls().byFirstProcess(accountingCheck()));
         }
         return calls;
+    }
+
+    /** Chooses the call that checks the kernel's accounting of huge or locked pages. */
+    private CallType accountingCheck() {
+        if (memory.usesHugetlb() || memory.isUnchecked()) {
+            // Unmap everything, and see what VmLck and HugetlbPages still count. That needs no prediction.
+            return CallType.MUNMAP_ALL;
+        }
+        // Read VmLck from /proc/self/status, to compare it with the specification's count of locked pages.
+        return CallType.VMLCK;
     }
 
     /**
@@ -82,7 +92,7 @@ final class ReadBackCalls {
             return List.of();
         }
         List<Call> reads = FolioWindows.samples(mmap.range()).stream()
-                .map(page -> on(CallType.READ, page))
+                .map(page -> callOn(CallType.READ, page))
                 .toList();
         List<Call> calls = new ArrayList<>();
         calls.add(mmap);
@@ -104,13 +114,14 @@ final class ReadBackCalls {
         for (Range page : pages) {
             Vma vma = memory.vma(page.mm(), page.va());
             if (vma.mapped() && !vma.has(Vma.Flag.READ)) {
-                calls.add(on(CallType.MPROTECT, page));
+                // The default protection of this call is read and write.
+                calls.add(callOn(CallType.MPROTECT, page));
             }
-            Call tagLoadByGuest = on(CallType.GUEST_LDG, page);
+            Call tagLoadByGuest = callOn(CallType.GUEST_LDG, page);
             if (space.hasCalled(CallType.GUEST_STG) && memory.defines(tagLoadByGuest)) {
                 calls.add(tagLoadByGuest);
             }
-            calls.add(on(CallType.READ, page));
+            calls.add(callOn(CallType.READ, page));
         }
         if (space.hasCalled(CallType.UFFD_REGISTER)) {
             calls.addAll(checkWriteProtection(windows, pages));
@@ -124,12 +135,14 @@ final class ReadBackCalls {
      * through pagemap, before and after the stores.
      */
     private List<Call> checkWriteProtection(List<Range> windows, List<Range> pages) {
-        List<Call> pagemapQueries = windows.stream()
-                .map(window -> on(CallType.UFFD_PROTECTED, window))
-                .filter(query -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(query))
+        boolean isAsync = memory.setup().is(Arg.TRACKING, "async");
+        List<Range> countedWindows = isAsync ? windows : List.of();
+        List<Call> pagemapQueries = countedWindows.stream()
+                .map(window -> callOn(CallType.UFFD_PROTECTED, window))
+                .filter(memory::defines)
                 .toList();
         List<Call> calls = new ArrayList<>(pagemapQueries);
-        pages.forEach(page -> calls.add(on(CallType.STORE, page).with(Arg.DATA, WRITE_TEST_DATA)));
+        pages.forEach(page -> calls.add(callOn(CallType.STORE, page).with(Arg.DATA, WRITE_TEST_DATA)));
         // The second count uses the ioctl PAGEMAP_SCAN in place of read().
         pagemapQueries.forEach(query -> calls.add(query.with(Arg.SCAN, true)));
         return calls;
@@ -147,7 +160,7 @@ final class ReadBackCalls {
         return Stream.concat(FolioWindows.samples(window).stream(), edges).distinct();
     }
 
-    private static Call on(CallType type, Range range) {
+    private static Call callOn(CallType type, Range range) {
         return AddressSpace.callOnRange(Call.of(type), range);
     }
 }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.search.state;
 
 import dev.pagetwin.checker.linux.guest.observe.PageState;
-import dev.pagetwin.checker.linux.search.state.Dimension.Condition;
 import dev.pagetwin.checker.linux.search.state.Dimension.Guarded;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import java.util.ArrayList;
@@ -57,7 +56,7 @@ public record StartState(List<Value> values) {
 
     /** Whether a condition holds, such as {@code place=swap,mapped} or {@code place!=swap}. */
     public boolean is(String condition) {
-        return Condition.parse(condition).holdsIn(values);
+        return StateCondition.parse(condition).holdsIn(values);
     }
 
     /** Returns this state's value of the dimension with the given name. */

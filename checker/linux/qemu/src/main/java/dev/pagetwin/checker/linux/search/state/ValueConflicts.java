@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.search.state;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
-import dev.pagetwin.checker.linux.search.state.Dimension.Condition;
 import dev.pagetwin.checker.linux.search.state.Dimension.Guarded;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Lists which properties cannot be combined in the start state of a kernel test. A start state describes the test's
@@ -26,21 +26,18 @@ import java.util.Map;
  * </ul>
  */
 final class ValueConflicts {
-    /**
-     * The position of the dimension {@code half}. That dimension can say that only half of the pages have the value of
-     * another dimension, for example that only half are swapped out. The state is then <em>halved</em>.
-     */
+    /** The index of the dimension {@code half}. With {@code place=swap,half=place}, only half the pages are swapped. */
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
 
     /**
      * A conflict of one value. It applies to each state in which all of its conditions hold. A condition restricts one
      * dimension, as in {@code place!=swap}.
      */
-    record Conflict(List<Condition> conditions) {
+    record Conflict(List<StateCondition> conditions) {
         static final Conflict ALWAYS = new Conflict(List.of());
 
         boolean appliesTo(List<Value> values) {
-            for (Condition condition : conditions) {
+            for (StateCondition condition : conditions) {
                 if (!condition.holdsIn(values)) {
                     return false;
                 }
@@ -55,22 +52,17 @@ final class ValueConflicts {
     private final Map<Value, Feature> unsupported = new LinkedHashMap<>();
 
     ValueConflicts(Capabilities kernel) {
-        // For each value, the program's first two calls (setup and mmap) if only that value's settings are applied.
-        List<Mapping> mappings = Dimension.VALUES.stream()
+        List<Mapping> soloMappings = Dimension.VALUES.stream()
                 .map(value -> Mapping.of(kernel, List.of(value)))
                 .toList();
         for (Value value : Dimension.VALUES) {
             List<Conflict> conflicts = violationsOfNeeds(value);
-            Mapping mapping = mappings.get(value.id());
-            Program programOfValue = new Program(mapping.setup(), List.of(mapping.mmap())).followedBy(callsOf(value));
-            Feature missing = kernel.missingFeatureFor(programOfValue);
-            if (missing == null) {
-                for (Value other : incompatibleValues(kernel, value, mappings)) {
-                    conflicts.add(new Conflict(List.of(Condition.is(other))));
-                }
-            } else {
+            Feature missing = missingFeature(kernel, value, soloMappings.get(value.id()));
+            if (missing != null) {
                 unsupported.put(value, missing);
                 conflicts.add(Conflict.ALWAYS);
+            } else {
+                conflicts.addAll(conflictsWithOtherValues(kernel, value, soloMappings));
             }
             conflictsByValue.add(conflicts);
         }
@@ -98,9 +90,9 @@ final class ValueConflicts {
         for (Guarded<List<String>> need : value.needs()) {
             List<String> requiredConditions = need.item();
             for (String needed : requiredConditions) {
-                List<Condition> violation = new ArrayList<>();
-                violation.add(Condition.parse(needed).negated());
-                need.guard().forEach(guard -> violation.add(Condition.parse(guard)));
+                List<StateCondition> violation = new ArrayList<>();
+                violation.add(StateCondition.parse(needed).negated());
+                need.guard().forEach(guard -> violation.add(StateCondition.parse(guard)));
                 violations.add(new Conflict(violation));
             }
         }
@@ -108,48 +100,57 @@ final class ValueConflicts {
     }
 
     /**
-     * Returns the calls that the kernel must support to build a value. Steps that apply only in a halved state are left
-     * out. For example, {@code place=swap} uses zswap only in some halved states, and must stay available on a kernel
-     * without zswap.
+     * Returns a feature that the kernel lacks for building a value, or null.
+     *
+     * @param soloMapping the setup and mmap calls of a test that has only this value's settings
      */
-    private static List<Call> callsOf(Value value) {
-        List<Call> calls = new ArrayList<>();
-        // Each step that builds the value has a guard: the conditions under which the step is made.
-        for (Guarded<BuildStep> step : value.steps()) {
-            boolean onlyIfHalved = step.guard().stream()
-                    .anyMatch(guard -> Condition.parse(guard).dimension() == HALF_DIMENSION);
-            if (step.item().action() == BuildStep.Action.CALL && !onlyIfHalved) {
-                calls.add(step.item().move().call());
-            }
-        }
-        return calls;
+    private static @Nullable Feature missingFeature(Capabilities kernel, Value value, Mapping soloMapping) {
+        Program mapFolio = new Program(soloMapping.setup(), List.of(soloMapping.mmap()));
+        return kernel.missingFeatureFor(mapFolio.followedBy(requiredCalls(value)));
     }
 
     /**
-     * Returns the values that the kernel or the executor cannot combine with {@code value}. Only earlier dimensions are
-     * searched, so that each pair is examined once.
+     * Returns a conflict for each value that the kernel or the executor cannot combine with {@code value}. Only earlier
+     * dimensions are searched, so that each pair is examined once.
      *
-     * @param mappings the setup and mmap calls of each value on its own, by the value's id
+     * @param soloMappings by a value's id, the setup and mmap calls of a test that has only that value's settings
      */
-    private static List<Value> incompatibleValues(Capabilities kernel, Value value, List<Mapping> mappings) {
-        List<Call> calls = callsOf(value);
-        // A value that halves the state needs a mapping of at least two pages.
-        boolean needsTwoPages = StartState.DEFAULT.with(List.of(value)).halvedValue() != null;
-        List<Value> incompatible = new ArrayList<>();
-        for (Value other : Dimension.VALUES) {
-            if (other.dimension() >= value.dimension()) {
-                break;
-            }
-            Mapping mapping = mappings.get(other.id());
-            Program callsUnderOtherSetup = new Program(mapping.setup(), calls);
-            boolean isTooSmall = needsTwoPages && mapping.size() < 2;
-            if (!settingsAreCompatible(kernel, value, other)
-                    || hasUnsupportedCall(kernel, callsUnderOtherSetup)
-                    || isTooSmall) {
-                incompatible.add(other);
+    private static List<Conflict> conflictsWithOtherValues(
+            Capabilities kernel, Value value, List<Mapping> soloMappings) {
+        List<Call> calls = requiredCalls(value);
+        boolean splitsPagesInHalves = StartState.DEFAULT.with(List.of(value)).is("half!=none");
+        List<Value> earlierValues = Dimension.VALUES.stream()
+                .filter(other -> other.dimension() < value.dimension())
+                .toList();
+        List<Conflict> conflicts = new ArrayList<>();
+        for (Value other : earlierValues) {
+            Mapping otherMapping = soloMappings.get(other.id());
+            boolean canCombine = settingsAreCompatible(kernel, value, other)
+                    && supportsCalls(kernel, otherMapping.setup(), calls)
+                    && (!splitsPagesInHalves || otherMapping.size() >= 2);
+            if (!canCombine) {
+                conflicts.add(new Conflict(List.of(StateCondition.is(other))));
             }
         }
-        return incompatible;
+        return conflicts;
+    }
+
+    /**
+     * Returns the calls that the kernel must support to build a value. Steps that depend on the dimension {@code half}
+     * are left out. For example, {@code place=swap} uses zswap only in some states where half the pages are swapped,
+     * and must stay available on a kernel without zswap.
+     */
+    private static List<Call> requiredCalls(Value value) {
+        List<Call> calls = new ArrayList<>();
+        for (Guarded<BuildStep> guardedStep : value.steps()) {
+            BuildStep step = guardedStep.item();
+            boolean dependsOnHalf = guardedStep.guard().stream()
+                    .anyMatch(condition -> StateCondition.parse(condition).dimension() == HALF_DIMENSION);
+            if (step.action() == BuildStep.Action.CALL && !dependsOnHalf) {
+                calls.add(step.move().call());
+            }
+        }
+        return calls;
     }
 
     /** Whether the executor and the kernel accept a setup and an mmap with the settings of both values. */
@@ -163,7 +164,8 @@ final class ValueConflicts {
                 && kernel.missingFeatureFor(combined.setup(), combined.mmap()) == null;
     }
 
-    private static boolean hasUnsupportedCall(Capabilities kernel, Program program) {
-        return program.calls().stream().anyMatch(call -> kernel.missingFeatureFor(program.setup(), call) != null);
+    /** Whether the kernel supports all these calls in a program with this setup. */
+    private static boolean supportsCalls(Capabilities kernel, Call setup, List<Call> calls) {
+        return calls.stream().allMatch(call -> kernel.missingFeatureFor(setup, call) == null);
     }
 }

@@ -24,11 +24,17 @@ import java.util.Set;
  * A test generator that finds out whether a difference between the patched and the unpatched kernel does harm.
  *
  * <p>Suppose that after a fork, only the unpatched kernel has saved tags for a page. {@link DifferingStates} then
- * queues that state of memory. This class gives the most promising queued state a <em>turn</em>: it tries several
- * {@link Move}s there, which are calls on the folio under test. After each move, the pages are swapped out and read
- * back. If the kernels still differ after a move, the new state is queued too, so a chain of moves grows.
+ * queues that state of memory. This class follows it up in two ways:
  *
- * <p>Between turns, {@link DifferenceVariations} repeats the fork on other kinds of memory.
+ * <ul>
+ *   <li>Mostly it makes further calls. The most promising queued state gets a <em>turn</em>, in which several
+ *       {@link Move}s (calls on the folio under test) are tried, each from that state. After each, the pages are
+ *       swapped out and read back. If the kernels still differ, the new state is queued too, so a chain of moves grows.
+ *   <li>Now and then it tests <em>variations</em>: the calls that caused a difference, here the fork, on other kinds of
+ *       memory. {@link DifferenceVariations} plans them.
+ * </ul>
+ *
+ * <p>The fields {@code planner} and {@code dice} (the random generator) are inherited.
  */
 final class DifferenceChains extends TransitionSource {
     /**
@@ -39,8 +45,14 @@ final class DifferenceChains extends TransitionSource {
     /** The most moves in one turn. The first turn of a new difference has no limit. */
     private static final int MOVES_PER_TURN = 12;
 
-    /** Balances the two kinds of test: for every so many moves in turns, one variation is tried. */
-    private static final int MOVES_PER_VARIATION = 4;
+    /** After this many moves in turns, one job tests variations. That makes one variation for every four moves. */
+    private static final int MOVES_PER_VARIATION_JOB = 4 * STATES_PER_JOB;
+
+    /**
+     * The budget of a job, enough to make all moves of a turn. Stopping early would be wasteful, since building the
+     * state on both kernels costs as much as several moves. A step is the cost of an average call.
+     */
+    private static final long STEPS_FOR_WHOLE_TURN = 15 * SearchBudget.STEPS_PER_JOB;
 
     private final DifferingStates differingStates;
     private final DifferenceVariations variations;
@@ -49,8 +61,8 @@ final class DifferenceChains extends TransitionSource {
     /** For each differing state, the moves of its earlier turns. */
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
 
-    /** The moves in turns for which no variation has been tried yet; see {@link #MOVES_PER_VARIATION}. */
-    private int movesSinceVariations;
+    /** Each move of a turn earns one credit. A job of variations costs {@link #MOVES_PER_VARIATION_JOB} credits. */
+    private int variationCredit;
 
     DifferenceChains(TransitionPlanner planner) {
         super(planner);
@@ -60,20 +72,24 @@ final class DifferenceChains extends TransitionSource {
 
     @Override
     List<TransitionPlan> plans() {
-        // Variations are planned in batches of STATES_PER_JOB.
-        int movesPerBatch = MOVES_PER_VARIATION * STATES_PER_JOB;
-        if (movesSinceVariations >= movesPerBatch) {
-            movesSinceVariations -= movesPerBatch;
-            List<TransitionPlan> batch = variations.plan(STATES_PER_JOB);
-            if (!batch.isEmpty()) {
-                return batch;
-            }
+        List<TransitionPlan> variationPlans = planVariationsIfDue();
+        return variationPlans.isEmpty() ? planNextTurn() : variationPlans;
+    }
+
+    private List<TransitionPlan> planVariationsIfDue() {
+        if (variationCredit < MOVES_PER_VARIATION_JOB) {
+            return List.of();
         }
+        variationCredit -= MOVES_PER_VARIATION_JOB;
+        return variations.plan(STATES_PER_JOB);
+    }
+
+    private List<TransitionPlan> planNextTurn() {
         DifferingStates.Turn turn = differingStates.nextTurn(this::chooseMoves);
         if (turn == null) {
             return List.of();
         }
-        movesSinceVariations += turn.moves().size();
+        variationCredit += turn.moves().size();
         return List.of(new TransitionPlan(turn.state(), turn.moves(), TransitionChecks.READ_BACK_AND_COMPARE_PAGES));
     }
 
@@ -117,13 +133,15 @@ final class DifferenceChains extends TransitionSource {
     /** Returns the moves that change or use the state of pages. The last move of {@code state} is included too. */
     private static List<Move> movesChangingOrUsingPages(AvailableMoves available, State state) {
         List<Move> moves = new ArrayList<>(available.stateChanging());
-        // Of the calls that use pages, add only the first form for each process. That form has default arguments.
-        Set<CallByProcess> seen = new HashSet<>();
+        // A call such as read is available with various arguments. Once per process is enough, so take only the first,
+        // which has the default arguments.
+        Set<CallByProcess> taken = new HashSet<>();
         for (Move move : available.all()) {
-            boolean isFirstOfType =
-                    seen.add(new CallByProcess(move.type(), move.call().mm()));
-            boolean usesPages = PAGE_USING_CALLS.contains(move.type());
-            if ((usesPages && isFirstOfType) || move.equals(state.lastMove())) {
+            CallByProcess call = new CallByProcess(move.type(), move.call().mm());
+            if (PAGE_USING_CALLS.contains(move.type()) && !taken.contains(call)) {
+                taken.add(call);
+                moves.add(move);
+            } else if (move.equals(state.lastMove())) {
                 moves.add(move);
             }
         }
@@ -141,13 +159,9 @@ final class DifferenceChains extends TransitionSource {
         }
     }
 
-    /**
-     * Gives a job enough budget to make all moves of a turn. Stopping early would be wasteful, since building the state
-     * on both kernels costs as much as several moves. A step is the cost of an average call.
-     */
     @Override
     long stepsPerJob() {
-        return 15 * SearchBudget.STEPS_PER_JOB;
+        return STEPS_FOR_WHOLE_TURN;
     }
 
     @Override

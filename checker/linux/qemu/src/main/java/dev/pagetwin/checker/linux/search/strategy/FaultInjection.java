@@ -79,8 +79,9 @@ public final class FaultInjection implements Source {
     /**
      * Creates the source.
      *
-     * @param knownStates states whose last call is known to enter a changed function. Only the calls that have an
-     *     injected failure are used. A job does not begin at that failure, but at the call's first allocation.
+     * @param knownStates states whose last call is known to enter a changed function. If that call needs no failure
+     *     to get there, the state is ignored. If it needs, say, the fifth allocation to fail, it gets an ordinary job,
+     *     in which all allocations fail in turn, from the first.
      */
     public FaultInjection(Corpus corpus, List<State> knownStates, Dice dice) {
         this.corpus = corpus;
@@ -114,7 +115,7 @@ public final class FaultInjection implements Source {
         if (!continuations.isEmpty()) {
             return continuations.remove();
         }
-        // While known calls are left, they get two jobs in three.
+        // While known calls are left, the corpus gets only one job in three.
         boolean triesCorpus = knownCalls.isEmpty() || dice.oneIn(3);
         Job fromCorpus = triesCorpus ? nextFromCorpus() : null;
         if (fromCorpus != null) {
@@ -125,12 +126,13 @@ public final class FaultInjection implements Source {
     }
 
     private @Nullable Job nextFromCorpus() {
-        // The queue hands out each transition once for each kind of injection.
         CorpusQueue.Turn next = corpusCalls.nextTurn();
         if (next == null) {
             return null;
         }
-        Injection injection = Injection.values()[next.earlierTurns()];
+        // The queue hands out each transition once for each kind of injection: first for ALLOCATION_OR_IO, and so on.
+        int earlierJobsOfTransition = next.earlierTurns();
+        Injection injection = Injection.values()[earlierJobsOfTransition];
         State from = next.transition().from();
         Move move = next.transition().move();
         return switch (injection) {
@@ -174,13 +176,15 @@ public final class FaultInjection implements Source {
 
     /** Continues a job only while some changed code has not run, and in only one state for each type of call. */
     private void continueIfWorthwhile(FailureSweep job, int injectedNow) {
-        // A job with fail-nth=24 starts at the 25th allocation. If it has injected 24 failures, the last was the 48th.
-        int lastFailed = job.move().call().get(Arg.FAIL_NTH) + injectedNow;
+        // A job's fail-nth is the number of allocations that earlier jobs have failed, and that it therefore skips.
+        int injectedEarlier = job.move().call().get(Arg.FAIL_NTH);
+        int injectedInTotal = injectedEarlier + injectedNow;
         if (injectedNow > 0
-                && lastFailed < MAX_FAILURES_IF_CONTINUED
+                && injectedInTotal < MAX_FAILURES_IF_CONTINUED
                 && someChangedCodeHasNotRun()
-                && claimCallType(job)) {
-            Move resumed = job.move().with(Arg.FAIL_NTH, lastFailed);
+                && mayContinueInState(job)) {
+            continuedStateByCallType.putIfAbsent(job.move().type(), job.from());
+            Move resumed = job.move().with(Arg.FAIL_NTH, injectedInTotal);
             continuations.add(new FailureSweep(job.from(), resumed, job.randomSeed(), job.checks()));
         } else {
             jobsNotContinued++;
@@ -189,13 +193,14 @@ public final class FaultInjection implements Source {
 
     private boolean someChangedCodeHasNotRun() {
         Code changedCode = corpus.kernels().patch().changed();
-        return changedCode.countRunsNotCoveredBy(corpus.total().coverage()) != 0;
+        int piecesNotFullyRun = changedCode.countRunsNotCoveredBy(corpus.total().coverage());
+        return piecesNotFullyRun != 0;
     }
 
-    /** Reserves a job's type of call for the job's state. Returns false if another state has reserved it before. */
-    private boolean claimCallType(FailureSweep job) {
-        State owner = continuedStateByCallType.computeIfAbsent(job.move().type(), absent -> job.from());
-        return owner.equals(job.from());
+    /** Whether no job with the same type of call has been continued in another state. */
+    private boolean mayContinueInState(FailureSweep job) {
+        State continuedState = continuedStateByCallType.get(job.move().type());
+        return continuedState == null || continuedState.equals(job.from());
     }
 
     /**

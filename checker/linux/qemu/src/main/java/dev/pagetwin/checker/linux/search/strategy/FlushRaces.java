@@ -30,7 +30,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The <em>tested call</em> is taken from an earlier test of the search, a {@link Transition}. It races against a
  * <em>partner</em> of the opposite kind. A call that revokes access races against reclaim. A call that unmaps pages
- * through the reverse map races against {@code MADV_DONTNEED}.
+ * through the reverse map races against {@code MADV_DONTNEED}. For example, to test mprotect:
+ *
+ * <ol>
+ *   <li>The first thread begins the mprotect, and is interrupted just before the code that the patch changes.
+ *   <li>The second thread reclaims the pages. It clears their PTEs, and is suspended in its TLB flush.
+ *   <li>The mprotect continues. It finds the PTEs cleared, but must not return while a TLB still holds them.
+ * </ol>
  *
  * <p>This class chooses the tested call and some states of memory. An {@link InFlush} job then runs the race.
  */
@@ -42,6 +48,14 @@ final class FlushRaces implements Source {
     /** Calls that revoke access, and so must complete a deferred flush. */
     private static final Set<CallType> REVOKERS =
             EnumSet.of(CallType.MUNMAP, CallType.MPROTECT, CallType.MREMAP, CallType.DONTNEED, CallType.FREE);
+
+    /** The folio sizes on which a revoking call is raced first: small pages, and a folio below the size of a block. */
+    private static final List<String> SIZES_FOR_REVOKERS = List.of("small", "mthp");
+
+    /**
+     * The folio size on which an unmapping call is raced first: a contpte block, of which the partner zaps one page.
+     */
+    private static final List<String> SIZES_FOR_UNMAPPERS = List.of("contpte");
 
     private final RacePlanner planner;
     private final CorpusQueue queue;
@@ -67,21 +81,27 @@ final class FlushRaces implements Source {
         if (transition == null) {
             return null;
         }
-        // The race needs a suitable PTE, such as one that reclaim can take, or one outside a contpte block. Few states
-        // of memory have such a PTE. So the job first tries simple states, in which only the folio size is set, and
-        // then the state of the earlier test.
-        List<String> sizes = revokesAccess(transition.move()) ? List.of("small", "mthp") : List.of("contpte");
-        List<State> states = new ArrayList<>();
-        for (String size : sizes) {
-            State simpleState = State.parse("folio=" + size);
-            // One time in six, a simple state is skipped, so that the later states get races too.
-            if (planner.corpus().validStartStates().contains(simpleState.start())
-                    && !planner.dice().oneIn(6)) {
-                states.add(simpleState);
-            }
-        }
+        List<State> states = simpleStatesFor(transition.move());
         states.add(transition.from());
         return new InFlush(states, transition.move(), planner.dice().nextSeed());
+    }
+
+    /**
+     * Returns states in which only the folio size is set. The job tries them before the state of the earlier test,
+     * because few states have a PTE that suits the race, such as one that reclaim can take.
+     */
+    private List<State> simpleStatesFor(Move tested) {
+        List<String> folioSizes = revokesAccess(tested) ? SIZES_FOR_REVOKERS : SIZES_FOR_UNMAPPERS;
+        List<State> states = new ArrayList<>();
+        for (String size : folioSizes) {
+            State state = State.parse("folio=" + size);
+            // One time in six, a state is skipped, so that the later states get races too.
+            if (planner.corpus().validStartStates().contains(state.start())
+                    && !planner.dice().oneIn(6)) {
+                states.add(state);
+            }
+        }
+        return states;
     }
 
     @Override
@@ -98,66 +118,74 @@ final class FlushRaces implements Source {
      */
     record InFlush(List<State> states, Move move, long seed) implements Job {
         private static final int CPUS = 2;
-        /** How often a job runs its race. Each run has its own timing, and is called a schedule. */
-        private static final int SCHEDULES = 12;
+        /** How often a job runs its race, each time with its own timing. */
+        private static final int RUNS = 12;
 
-        /**
-         * Normally the partner is the call that is suspended in its flush. In the schedule with this index the
-         * tested call is suspended instead, since the patch may affect either role.
-         */
-        private static final int SWAPPED_SCHEDULE = 1;
+        /** The one run in which the two calls swap roles, since the patch may affect either role. */
+        private static final int RUN_WITH_SWAPPED_ROLES = 1;
+
+        /** The value of {@link Arg#RESUME} with which no count of instructions stops the second thread. */
+        private static final int NO_INTERRUPT = 0;
 
         @Override
         public void run(Worker worker) {
-            Move preferred = preferredForm();
+            Move simplified = simplifiedMove();
             for (State state : states) {
                 AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
                 if (space == null) {
                     continue;
                 }
-                boolean hasRaced = tryRace(worker, state, space, preferred) || tryRace(worker, state, space, move);
-                if (hasRaced) {
-                    return;
+                for (Move tested : List.of(simplified, move)) {
+                    ProfiledRace race = prepareRace(worker, state, space, tested);
+                    if (race != null) {
+                        runRepeatedly(worker, state, race);
+                        return;
+                    }
                 }
             }
         }
 
         /**
-         * Returns the form of the tested call that is tried before the original. Process 0 makes it. If the call
-         * revokes access, this form covers only the head page: flushing further pages would hide a missing flush.
+         * Returns the tested call as process 0 makes it on the whole folio. A call that revokes access covers only the
+         * head page, because flushing further pages would hide a missing flush.
          */
-        private Move preferredForm() {
+        private Move simplifiedMove() {
             Part part = revokesAccess(move) ? Part.HEAD : Part.WHOLE;
             return new Move(move.call().with(Arg.MM, 0), part, move.to());
         }
 
         /**
-         * Races one form of the tested call in one state, and returns true. Returns false without racing if the race
-         * is impossible, or if the call runs no changed code.
+         * A race that is ready to run, except for its timing.
+         *
+         * @param partnerFirst null if the calls cannot race in that order
+         * @param profile what the tested call runs, and when, without a race
          */
-        private boolean tryRace(Worker worker, State state, AddressSpace space, Move form) {
-            Call testedCall = RaceRunner.adaptToThread(space.place(form), /* thread= */ 0);
+        private record ProfiledRace(Race testedFirst, @Nullable Race partnerFirst, Profile profile) {}
+
+        /** Builds the race of a move in a state. Returns null if the race is impossible, or not worth running. */
+        private @Nullable ProfiledRace prepareRace(Worker worker, State state, AddressSpace space, Move tested) {
+            Call testedCall = RaceRunner.adaptToThread(space.place(tested), /* thread= */ 0);
             Call partnerCall =
                     RaceRunner.adaptToThread(space.place(partner().with(Arg.MM, testedCall.mm())), /* thread= */ 1);
-            Race race = Race.of(space, CPUS, List.of(testedCall, partnerCall));
-            if (race == null) {
-                return false;
+            Race testedFirst = Race.of(space, CPUS, List.of(testedCall, partnerCall));
+            if (testedFirst == null) {
+                return null;
             }
-            // The profile records what the tested call runs, and when, without a race.
-            Profile profile = worker.profile(race.prefix(), testedCall);
+            Profile profile = worker.profile(testedFirst.prefix(), testedCall);
+            // A call that misses the patch is passed over, unless no other candidate is left.
             boolean mustRunPatch =
-                    !isLastResort(state, space, form) && worker.kernels().hasChangedCode();
+                    !isEarlierTest(state, space, tested) && worker.kernels().hasChangedCode();
             if (profile == null || (mustRunPatch && !profile.runsPatch())) {
-                return false;
+                return null;
             }
-            Race swapped = Race.of(space, CPUS, List.of(partnerCall, testedCall));
-            runSchedules(worker, state, race, swapped, profile);
-            return true;
+            Race partnerFirst = Race.of(space, CPUS, List.of(partnerCall, testedCall));
+            return new ProfiledRace(testedFirst, partnerFirst, profile);
         }
 
-        /** Whether this is the original call in the last state. That is raced even if it runs no changed code. */
-        private boolean isLastResort(State state, AddressSpace space, Move form) {
-            return state.equals(states.get(states.size() - 1)) && space.place(form).equals(space.place(move));
+        /** Whether state and call are those of the earlier test, which is the last candidate. */
+        private boolean isEarlierTest(State state, AddressSpace space, Move tested) {
+            State earlierState = states.get(states.size() - 1);
+            return state.equals(earlierState) && space.place(tested).equals(space.place(move));
         }
 
         /** Returns the call to race against: reclaim for a revoking call, and else {@code MADV_DONTNEED}. */
@@ -167,33 +195,32 @@ final class FlushRaces implements Source {
                     : Move.of(Call.of(CallType.DONTNEED), Part.TAIL);
         }
 
-        /**
-         * Runs the race with several timings, until it fails. In a race, the first call is interrupted, and the
-         * second is suspended in its flush.
-         *
-         * @param race has the tested call first
-         * @param swapped has the partner first. Null if that order is impossible
-         */
-        private void runSchedules(Worker worker, State state, Race race, @Nullable Race swapped, Profile profile) {
+        /** Runs the race with several timings, until it fails. */
+        private void runRepeatedly(Worker worker, State state, ProfiledRace race) {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, state, dice);
-            for (int i = 0; i < SCHEDULES && !worker.hasSpentOrMustStop(RaceRunner.JOB_STEPS); i++) {
+            Race partnerFirst = race.partnerFirst();
+            for (int run = 0; run < RUNS && !worker.hasSpentOrMustStop(RaceRunner.JOB_STEPS); run++) {
                 Race timed;
-                if (i == SWAPPED_SCHEDULE && swapped != null) {
-                    timed = swapped;
+                if (run == RUN_WITH_SWAPPED_ROLES && partnerFirst != null) {
+                    timed = partnerFirst;
                 } else {
                     // Interrupt the tested call just before its changed code. Interrupts arrive late, so ask earlier.
-                    int delay = profile.drawBeforePatch(dice) - worker.interruptLatency(CPUS);
-                    timed = race.withTiming(delay, /* resume= */ 0);
+                    int delay = race.profile().drawBeforePatch(dice) - worker.interruptLatency(CPUS);
+                    timed = race.testedFirst().withTiming(delay, NO_INTERRUPT);
                 }
-                // The race's second call is suspended in its n-th flush, mostly the first.
-                int nthFlush = dice.of(1, 1, 1, 1, 2, 3, 4);
+                int nthFlush = drawFlushNumber(dice);
                 worker.count(Counter.IN_FLUSH, 1);
-                boolean passed = runner.run(timed.suspendedInFlush(nthFlush), profile);
+                boolean passed = runner.run(timed.suspendedInFlush(nthFlush), race.profile());
                 if (!passed) {
                     return;
                 }
             }
+        }
+
+        /** Draws the flush in which the second thread is suspended: its first (4 times in 7), or its 2nd to 4th. */
+        private static int drawFlushNumber(Dice dice) {
+            return dice.of(1, 1, 1, 1, 2, 3, 4);
         }
     }
 }

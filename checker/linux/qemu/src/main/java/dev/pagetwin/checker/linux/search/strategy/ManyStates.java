@@ -72,7 +72,9 @@ final class ManyStates implements Source {
     private Target inVariedState(Transition transition) {
         State state =
                 new State(changeOneDimension(transition), transition.from().moves());
-        return new Target(state, transition.move(), dice.shuffled(planner.partners(this, transition, state)));
+        // The planner prefers the partners that this source has tried least.
+        List<Move> partners = planner.partners(/* source= */ this, transition, state);
+        return new Target(state, transition.move(), dice.shuffled(partners));
     }
 
     /**
@@ -81,7 +83,9 @@ final class ManyStates implements Source {
      */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
-        CallOnFolio original = CallOnFolio.of(transition);
+        // These two values decide most about the code that a call runs, so they are kept.
+        Dimension.Value backing = start.get("backing");
+        Dimension.Value folioSize = start.get("folio");
         List<Dimension.Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
         // The call should still run the same part of the patch in the new state. The corpus estimates how likely that
@@ -89,7 +93,7 @@ final class ManyStates implements Source {
         candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
-            List<Dimension.Value> wanted = List.of(original.backing(), original.folio(), value);
+            List<Dimension.Value> wanted = List.of(backing, folioSize, value);
             StartState varied = corpus.validStartStates().nearestWith(start, wanted);
             if (varied != null) {
                 return varied;

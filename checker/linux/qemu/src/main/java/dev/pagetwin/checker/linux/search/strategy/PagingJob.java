@@ -46,7 +46,7 @@ record PagingJob(List<Program> programs) implements Job {
             addIfRunnable(programs, withMoveInLockedVmas(before, move));
             // The second program is not enough: its mlock() would repair a page that lacks its mlocked flag.
             if (PagingRules.hasLockedVma(after.memory())) {
-                addIfRunnable(programs, after.then(after.observationCalls(/* withCounters= */ false)));
+                addIfRunnable(programs, after.then(after.observationCalls(/* withVmasAndCounters= */ false)));
             }
         }
         return programs;
@@ -74,7 +74,7 @@ record PagingJob(List<Program> programs) implements Job {
             return null;
         }
         // These calls report the states of the pages, which the rules then judge.
-        List<Call> observation = space.observationCalls(/* withCounters= */ false);
+        List<Call> observation = space.observationCalls(/* withVmasAndCounters= */ false);
         Call reclaim = PagingRules.fullReclaim(space.memory())
                 .with(Arg.MM, observation.get(0).mm());
         List<Call> calls = new ArrayList<>(List.of(reclaim));
@@ -89,7 +89,7 @@ record PagingJob(List<Program> programs) implements Job {
     private static @Nullable AddressSpace withMoveInLockedVmas(AddressSpace before, Move move) {
         AddressSpace locked = before.then(before.onEachVma(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(move);
-        return after == null ? null : after.then(after.observationCalls(/* withCounters= */ false));
+        return after == null ? null : after.then(after.observationCalls(/* withVmasAndCounters= */ false));
     }
 
     @Override

@@ -20,19 +20,48 @@ import java.util.Set;
  * Says how a search of a real kernel divides its budget among the {@link Source}s, which generate its test jobs.
  *
  * <p>There are two levels of weights. The budget is divided among {@link Share}s, in proportion to their weights. A
- * share may combine several sources in a {@link RoundRobin}, whose weights divide the share's jobs among them.
+ * share may combine several sources in a {@link RoundRobin}. There, {@code add(3, a).add(1, b)} gives three jobs in
+ * four to {@code a}. A source that is added as the fallback also gets the turns for which another source has no job.
  *
  * <p>The main strategy is the <em>directed search</em>. It tests single calls, and steers towards the code that the
  * patch changes. One call in one state of memory is a <em>transition</em>.
  *
  * @param corpus the results so far, which all sources share
  * @param starts the initial states of the folio under test. Together they cover each valid pair of properties.
- * @param seeds transitions that are known to enter a changed function. Each is given as the state after its call.
+ * @param reachingPatch transitions that are known to enter a changed function. Each is given as the state after its
+ *     call.
  * @param counterexamples the files to replay
  * @param dice the random generator, from which each source splits off a generator of its own
  */
 public record SearchPlan(
-        Corpus corpus, List<StartState> starts, List<State> seeds, List<KernelInput> counterexamples, Dice dice) {
+        Corpus corpus,
+        List<StartState> starts,
+        List<State> reachingPatch,
+        List<KernelInput> counterexamples,
+        Dice dice) {
+    // The weights of the everyday work. In a check they add up to 100, since there are two shares of races.
+    private static final int DIRECTED_WEIGHT = 48;
+    private static final int REPLAY_WEIGHT = 12;
+    private static final int FAULT_INJECTION_WEIGHT = 10;
+    private static final int RACES_WEIGHT = 10;
+    private static final int RANDOM_WEIGHT = 10;
+
+    /** As much as all the everyday work. Such a share gets half of the budget until all its jobs have run. */
+    private static final int URGENT_WEIGHT = 100;
+
+    /** For following up differences between the patched and the unpatched kernel. Idle until one is seen. */
+    private static final int DIFFERENCES_WEIGHT = 120;
+
+    /** For hibernation and gigantic pages. Idle most of the time. */
+    private static final int SLOW_PATHS_WEIGHT = 48;
+
+    // The checks of reclaim and mlock do not count against the budget. They may add this many percent to the work.
+    private static final int PAGING_PERCENT = 2;
+    private static final int PAGING_OF_DIFFERENCES_PERCENT = 50;
+
+    /** The weight of a fallback that runs only when the other sources have no job. */
+    private static final int NO_TURNS_OF_ITS_OWN = 0;
+
     /** These strategies start from transitions that the directed search has found. */
     private static final Set<Strategy> NEED_TRANSITIONS =
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
@@ -47,25 +76,32 @@ public record SearchPlan(
     public List<Share> forCheck(Set<Strategy> chosen, Set<String> redundant, List<String> changedFiles) {
         TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
         RacePlanner races = new RacePlanner(corpus, dice.split());
+        // Both shares of races take jobs from this one source, and from the planner's one queue of leak checks.
         Source flushRaces = new FlushRaces(races);
         boolean isDirected = chosen.contains(Strategy.DIRECTED);
-        boolean chosenByUser = chosen.size() < Strategy.values().length;
+        // By default all strategies run. A user who picks the slow paths wants all of them, whatever the patch.
+        boolean userPickedStrategies = chosen.size() < Strategy.values().length;
 
-        // Six shares do the everyday work, and their weights add up to 100. The other four have a comment.
         List<Share> shares = List.of(
-                new Share(Strategy.DIRECTED, 48, isDirected ? directedSearch(planner) : minimalSearch(planner)),
-                // Idle until the patched and the unpatched kernel are seen to differ. Then it gets most of the budget.
-                new Share(Strategy.DIRECTED, 120, isDirected ? new DifferenceChains(planner) : noJobs()),
-                // These two check reclaim and mlock. They run on top of the budget, and may add 2 % and 50 % to it.
-                new Share(Strategy.DIRECTED, 2, isDirected ? new PagingChecks(corpus) : noJobs()),
-                new Share(Strategy.DIRECTED, 50, isDirected ? new PagingChecksOfDifferences(corpus) : noJobs()),
-                new Share(Strategy.REPLAY, 12, promisesThenCounterexamples(redundant)),
-                new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
-                new Share(Strategy.RACES, 10, racesWithManyTimings(races, flushRaces)),
-                new Share(Strategy.RACES, 10, racesInManyStates(races, flushRaces)),
-                new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())),
-                // Hibernation and gigantic pages. Idle most of the time.
-                new Share(Strategy.SLOW_PATHS, 48, new SlowPaths(corpus, changedFiles, chosenByUser)));
+                new Share(
+                        Strategy.DIRECTED,
+                        DIRECTED_WEIGHT,
+                        isDirected ? directedSearch(planner) : minimalSearch(planner)),
+                new Share(Strategy.DIRECTED, DIFFERENCES_WEIGHT, isDirected ? new DifferenceChains(planner) : noJobs()),
+                new Share(Strategy.DIRECTED, PAGING_PERCENT, isDirected ? new PagingChecks(corpus) : noJobs()),
+                new Share(
+                        Strategy.DIRECTED,
+                        PAGING_OF_DIFFERENCES_PERCENT,
+                        isDirected ? new PagingChecksOfDifferences(corpus) : noJobs()),
+                new Share(Strategy.REPLAY, REPLAY_WEIGHT, promisesThenCounterexamples(redundant)),
+                new Share(Strategy.FAULT_INJECTION, FAULT_INJECTION_WEIGHT, faultInjection()),
+                new Share(Strategy.RACES, RACES_WEIGHT, racesWithManyTimings(races, flushRaces)),
+                new Share(Strategy.RACES, RACES_WEIGHT, racesInManyStates(races, flushRaces)),
+                new Share(Strategy.RANDOM, RANDOM_WEIGHT, new RandomPrograms(corpus, starts, dice.split())),
+                new Share(
+                        Strategy.SLOW_PATHS,
+                        SLOW_PATHS_WEIGHT,
+                        new SlowPaths(corpus, changedFiles, userPickedStrategies)));
 
         return shares.stream()
                 .filter(share -> isRunInCheck(share.strategy(), chosen))
@@ -74,7 +110,7 @@ public record SearchPlan(
 
     private Source directedSearch(TransitionPlanner planner) {
         return new RoundRobin()
-                .add(3, new SeedTransitions(planner, seeds))
+                .add(3, new SeedTransitions(planner, reachingPatch))
                 .add(4, new VariedStates(planner))
                 .add(2, new DistantStates(planner, starts))
                 .add(1, new FollowingCalls(planner))
@@ -86,23 +122,23 @@ public record SearchPlan(
     /** Replaces the directed search if that is not chosen. Finds only the transitions that other strategies need. */
     private Source minimalSearch(TransitionPlanner planner) {
         return new RoundRobin()
-                .add(1, new SeedTransitions(planner, seeds))
-                .addFallback(0, DistantStates.untilPatchRuns(planner, starts));
+                .add(1, new SeedTransitions(planner, reachingPatch))
+                .addFallback(NO_TURNS_OF_ITS_OWN, DistantStates.untilPatchRuns(planner, starts));
     }
 
     /**
-     * Tests the ABI's promises to user space, and then replays the counterexamples. A fallback with weight 0 runs only
-     * when the other source has no job. So a slow counterexample cannot use up the budget of the promises.
+     * Tests the ABI's promises to user space, and only then replays the counterexamples. So a slow counterexample
+     * cannot use up the budget of the promises.
      */
     private Source promisesThenCounterexamples(Set<String> redundant) {
         return new RoundRobin()
                 .add(1, new PromisePrograms(Promise.ALL))
-                .addFallback(0, new SavedPrograms(counterexamples, redundant, dice.split()));
+                .addFallback(NO_TURNS_OF_ITS_OWN, new SavedPrograms(counterexamples, redundant, dice.split()));
     }
 
     private Source faultInjection() {
         return new RoundRobin()
-                .add(1, new FaultInjection(corpus, seeds, dice.split()))
+                .add(1, new FaultInjection(corpus, reachingPatch, dice.split()))
                 .add(2, new ErrorPathLeakChecks(corpus));
     }
 
@@ -124,21 +160,18 @@ public record SearchPlan(
         return new RoundRobin();
     }
 
-    /**
-     * Returns an extra share for a check, which tests the given transitions. Its weight equals that of all the everyday
-     * work, so it gets half of the budget until all its transitions have run.
-     */
+    /** Returns an extra share for a check, which gets half of the budget until the given transitions have run. */
     public Share urgentShareOfTransitions(List<State> transitions) {
-        return new Share(
-                Strategy.DIRECTED, 100, new SeedTransitions(new TransitionPlanner(corpus, dice.split()), transitions));
+        TransitionPlanner planner = new TransitionPlanner(corpus, dice.split());
+        return new Share(Strategy.DIRECTED, URGENT_WEIGHT, new SeedTransitions(planner, transitions));
     }
 
     /**
-     * Returns an extra share that replays the counterexamples about a changed function. As in {@link #urgentShareOfTransitions}, it
-     * gets half of the budget until all of them have run.
+     * Returns an extra share that replays the counterexamples about a changed function. It gets half of the budget
+     * until all of them have run.
      */
     public Share urgentShareOfReplays(List<KernelInput> related) {
-        return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));
+        return new Share(Strategy.REPLAY, URGENT_WEIGHT, new SavedPrograms(related, Set.of(), dice.split()));
     }
 
     /**
@@ -151,10 +184,10 @@ public record SearchPlan(
                 .add(1, new FollowingCalls(planner))
                 .add(1, new VariedStates(planner));
         return List.of(
-                new Share(Strategy.DIRECTED, 48, directed),
-                new Share(Strategy.REPLAY, 12, new SavedPrograms(counterexamples, Set.of(), dice.split())),
-                new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
-                new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())));
+                new Share(Strategy.DIRECTED, DIRECTED_WEIGHT, directed),
+                new Share(Strategy.REPLAY, REPLAY_WEIGHT, new SavedPrograms(counterexamples, Set.of(), dice.split())),
+                new Share(Strategy.FAULT_INJECTION, FAULT_INJECTION_WEIGHT, faultInjection()),
+                new Share(Strategy.RANDOM, RANDOM_WEIGHT, new RandomPrograms(corpus, starts, dice.split())));
     }
 
     /**
@@ -167,9 +200,9 @@ public record SearchPlan(
                 .add(1, new EveryCall(planner, starts, depth))
                 .add(1, TransitionLeakChecks.unlimited(planner));
         List<Share> shares = new ArrayList<>();
-        shares.add(new Share(Strategy.DIRECTED, 48, everyCall));
+        shares.add(new Share(Strategy.DIRECTED, DIRECTED_WEIGHT, everyCall));
         if (corpus.kernels().hasChangedCode()) {
-            shares.add(new Share(Strategy.FAULT_INJECTION, 10, faultInjection()));
+            shares.add(new Share(Strategy.FAULT_INJECTION, FAULT_INJECTION_WEIGHT, faultInjection()));
         }
         return shares;
     }

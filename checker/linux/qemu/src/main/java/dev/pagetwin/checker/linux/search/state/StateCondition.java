@@ -1,0 +1,52 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * A condition on one {@link Dimension} of a start state. {@code place=swap,mapped} holds if the dimension {@code place}
+ * has one of these two values, and {@code place!=swap,mapped} if it has any other.
+ *
+ * @param dimension an index in {@link Dimension#ALL}
+ * @param mask bit n is set if the dimension's n-th value satisfies the condition
+ */
+record StateCondition(int dimension, long mask) {
+    private static final Map<String, StateCondition> CACHE = new ConcurrentHashMap<>();
+
+    /** The condition that the value's dimension has exactly this value. */
+    static StateCondition is(Value value) {
+        return new StateCondition(value.dimension(), bitOf(value));
+    }
+
+    /** Parses a text such as {@code place=swap,mapped} or {@code place!=swap}. */
+    static StateCondition parse(String text) {
+        return CACHE.computeIfAbsent(text, StateCondition::parseUncached);
+    }
+
+    private static StateCondition parseUncached(String text) {
+        boolean isNegated = text.contains("!=");
+        String[] sides = text.split(isNegated ? "!=" : "=");
+        String dimensionName = sides[0];
+        long mask = 0;
+        for (String valueName : sides[1].split(",")) {
+            mask |= bitOf(Dimension.value(dimensionName + "=" + valueName));
+        }
+        int dimension = Dimension.ALL.indexOf(Dimension.named(dimensionName));
+        return new StateCondition(dimension, isNegated ? ~mask : mask);
+    }
+
+    StateCondition negated() {
+        return new StateCondition(dimension, ~mask);
+    }
+
+    /** Whether the condition holds in a state, given as one value for each dimension. */
+    boolean holdsIn(List<Value> values) {
+        return (mask & bitOf(values.get(dimension))) != 0;
+    }
+
+    private static long bitOf(Value value) {
+        return 1L << value.indexInDimension();
+    }
+}
