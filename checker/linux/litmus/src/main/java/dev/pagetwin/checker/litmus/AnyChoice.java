@@ -34,13 +34,13 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
     private static final int SEQUENCES_SHOWN = 6;
 
     /** Whether the test has an {@code any} line. */
-    boolean hasAnyLine() {
+    boolean hasWildcardLine() {
         return !programIndexes.isEmpty();
     }
 
     /** Converts a call's index in the file to its index in the program, or to {@link Program#NO_CALL}. */
     int indexInProgram(int fileIndex) {
-        if (!hasAnyLine() || fileIndex == Program.NO_CALL) {
+        if (!hasWildcardLine() || fileIndex == Program.NO_CALL) {
             return fileIndex;
         }
         return programIndexes.get(fileIndex);
@@ -48,7 +48,7 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
 
     /** Converts a call's index in the program to its index in the file. */
     int indexInFile(int programIndex) {
-        return hasAnyLine() ? programIndexes.indexOf(programIndex) : programIndex;
+        return hasWildcardLine() ? programIndexes.indexOf(programIndex) : programIndex;
     }
 
     /**
@@ -57,7 +57,7 @@ public record AnyChoice(List<Call> chosenCalls, List<Integer> programIndexes) {
      * calls are dropped.
      */
     public RunOutcome renumberedAsInFile(RunOutcome ofProgram) {
-        if (!hasAnyLine() || ofProgram.factsByCall().isEmpty()) {
+        if (!hasWildcardLine() || ofProgram.factsByCall().isEmpty()) {
             return ofProgram;
         }
         List<Map<String, List<String>>> factsByFileIndex = new ArrayList<>();

@@ -47,7 +47,7 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
      * is judged like {@code require} instead.
      */
     boolean needsOneWitness() {
-        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAnyLine());
+        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasWildcardLine());
     }
 
     /** Whether the claim holds in a case, and the case meets the test's preconditions. */

@@ -100,7 +100,7 @@ public record Litmus(
 
         /** In a test with {@code any}, a case ends with extra reads of all pages. Returns the program without them. */
         public Program programWithoutFinalReads() {
-            if (!anyChoice.hasAnyLine()) {
+            if (!anyChoice.hasWildcardLine()) {
                 return program;
             }
             int keptCallsOfFile = (int) anyChoice.programIndexes().stream()
@@ -239,8 +239,8 @@ public record Litmus(
     }
 
     /** Whether the test has a line {@code any}. */
-    public boolean hasAnyLine() {
-        return !cases.isEmpty() && cases.get(0).anyChoice.hasAnyLine();
+    public boolean hasWildcardLine() {
+        return !cases.isEmpty() && cases.get(0).anyChoice.hasWildcardLine();
     }
 
     /** The {@code assume} lines for a case. A line such as {@code assume n=1 ...} is only for the cases with n=1. */
@@ -278,7 +278,7 @@ public record Litmus(
      * neither variables nor {@code any}.
      */
     public String describe(List<Case> described) {
-        if (!hasAnyLine()) {
+        if (!hasWildcardLine()) {
             return describeVariables(described);
         }
         // Families with the same chosen calls share one entry, as n=1 and n=2 do in "n=1,2 any: fork".

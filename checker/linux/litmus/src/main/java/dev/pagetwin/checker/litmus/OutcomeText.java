@@ -170,6 +170,6 @@ final class OutcomeText {
      * Names the cases of a row, as " for ...". Empty if the row applies to all cases and the test has no {@code any}.
      */
     private String forCasesSuffix(List<Litmus.Case> cases) {
-        return test.hasAnyLine() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
+        return test.hasWildcardLine() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }
 }

@@ -99,7 +99,7 @@ final class PrintedFacts {
 
     /** The varying facts of an outcome, such as {@code 4:tag=1 5:!cont}. */
     String varyingTextIn(RunOutcome outcome) {
-        String nothingToShow = test.hasAnyLine() ? "every check passes" : "every call succeeds";
+        String nothingToShow = test.hasWildcardLine() ? "every check passes" : "every call succeeds";
         // A row without varying facts refers to the shared facts, which are printed above the rows.
         String textIfNoFacts = sharedFacts.isEmpty() ? nothingToShow : "as above";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(textIfNoFacts);

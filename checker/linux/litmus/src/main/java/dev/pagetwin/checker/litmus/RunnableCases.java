@@ -68,7 +68,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         }
         Litmus test = wholeTest.withRunnableCases(runnable, obstacles.affectedFamilies());
         List<String> skipped = describeSkippedFamilies(obstacles.reasonsOfFamiliesWithout(runnable));
-        List<String> leftOut = test.hasAnyLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of();
+        List<String> leftOut = test.hasWildcardLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of();
         return new RunnableCases(test, skipped, leftOut);
     }
 

@@ -42,7 +42,7 @@ class CommittedLitmusTest {
             }
         }
         return tests.stream()
-                .filter(test -> !test.hasAnyLine()
+                .filter(test -> !test.hasWildcardLine()
                         && FolioSizes.of(test.cases().get(0).program().setup()).hasPmdSize() == withThp);
     }
 

@@ -87,12 +87,12 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
      * Or the patch is blamed, but the runs on the base could not rule out such a bug there.
      */
     private static boolean mayShowSecurityBugOfBase(Bug bug) {
-        return bug.harmsBase() || (bug.isNew() && !bug.isNewAndRuledOutOnBase());
+        return bug.harmsBase() || (bug.isNew() && !bug.isNewAndSafeToPublish());
     }
 
     /** Whether the patch under test is shown to cause a bug. */
     boolean isCausedByPatch(Bug bug) {
-        return target.base() != null && bug.isNewAndRuledOutOnBase();
+        return target.base() != null && bug.isNewAndSafeToPublish();
     }
 
     /**

@@ -62,7 +62,7 @@ record LitmusReporter(
             summary.addCounters(table.tested().results().statistics());
         }
         extentReport().addCaveats(summary);
-        Bug newBug = triage.firstNewBug();
+        Bug newBug = triage.firstBugThatFailsRun();
         List<TestResult> unmetClaims = judgeUnmetClaims();
         addMainResult(newBug, unmetClaims, skippedCases);
         addClaimResults(unmetClaims, /* stoppedAtBug= */ newBug != null);
@@ -225,7 +225,7 @@ record LitmusReporter(
      * which call triggers the bug.
      */
     private boolean mustHideRunCounts() {
-        return test().hasAnyLine() && triage.hasPossibleSecurityBug();
+        return test().hasWildcardLine() && triage.hasPossibleSecurityBug();
     }
 
     /** Describes how much was tested. */

@@ -80,7 +80,7 @@ final class LitmusRun {
      * @param exhaustive whether races are preempted at every instruction
      * @param progressShare the part of the remaining progress bar that the test takes
      */
-    void run(boolean exhaustive, double progressShare) {
+    void runAndReport(boolean exhaustive, double progressShare) {
         runnableCases.caveats().forEach(run.summary()::addCaveat);
         if (test.cases().isEmpty()) {
             run.summary().addWithDetails(VerdictTable.judge(new UnmetNeeds(test.name(), runnableCases.skipped())));
@@ -195,7 +195,7 @@ final class LitmusRun {
      * @param earlierResultCount how many results the summary had before this test
      */
     private void addKernelLogToNewBug(int earlierResultCount) {
-        Bug bug = triage.firstNewBug();
+        Bug bug = triage.firstBugThatFailsRun();
         if (bug == null
                 || triage.hasPossibleSecurityBug()
                 || run.context().stop().shouldStop()) {
@@ -215,7 +215,7 @@ final class LitmusRun {
     private final class TestedListener extends SweepListener {
         @Override
         public void take(JobResult result) {
-            triage.judge(test.name(), result.failures());
+            triage.judgeFailures(test.name(), result.failures());
         }
 
         @Override

@@ -81,7 +81,7 @@ final class SearchDriver implements Scheduler.Listener {
         startNewSearch(search.engine());
         try {
             search.scheduler().runUntil(steps, search.engine(), this);
-            return triage.hasNewBug() || context.stop().shouldStop();
+            return triage.hasBugThatFailsRun() || context.stop().shouldStop();
         } catch (RuntimeException e) {
             search.engine().close();
             reportCoverageAndBugs(search, /* completed= */ false);
@@ -98,7 +98,7 @@ final class SearchDriver implements Scheduler.Listener {
     @Nullable
     Comparison runToEnd(Search search, SearchBudget budget) {
         // Only the early search can have found a bug by now. If it has, we are given that same search to continue.
-        boolean continuesEarlySearch = triage.hasNewBug();
+        boolean continuesEarlySearch = triage.hasBugThatFailsRun();
         if (!continuesEarlySearch) {
             startNewSearch(search.engine());
         }
@@ -125,7 +125,7 @@ final class SearchDriver implements Scheduler.Listener {
         Comparison comparison = Comparison.of(corpus, context.stop());
         // The repeated calls may fail. A bug's report names the strategy that found it, and repeating calls is not a
         // strategy. So name DIRECTED, which also tests single calls.
-        triage.judge(Strategy.DIRECTED.toString(), comparison.failures());
+        triage.judgeFailures(Strategy.DIRECTED.toString(), comparison.failures());
         return context.stop().shouldStop() ? null : comparison;
     }
 
@@ -145,8 +145,8 @@ final class SearchDriver implements Scheduler.Listener {
     @Override
     public long take(Strategy strategy, JobResult result) {
         extension.add(result);
-        long judgingSteps = triage.judge(strategy.toString(), result.failures());
-        return allowance.payAndReturnRest(judgingSteps, triage.hasNewBug());
+        long judgingSteps = triage.judgeFailures(strategy.toString(), result.failures());
+        return allowance.payAndReturnUnpaidSteps(judgingSteps, triage.hasBugThatFailsRun());
     }
 
     /** Whether the search should stop now: it has ended early, or the time of {@code --for} is up. */
@@ -163,7 +163,7 @@ final class SearchDriver implements Scheduler.Listener {
         executed.or(run.runner().coverage());
         String reasonToExtend =
                 extension.reasonToExtend(corpus, triage.hasUnconfirmedBug(), needsMoreCoverage.test(executed));
-        if (triage.hasNewBug() || reasonToExtend == null) {
+        if (triage.hasBugThatFailsRun() || reasonToExtend == null) {
             return false;
         }
         OverallProgress.beginStage(context, EXTENSION_PROGRESS);
@@ -175,7 +175,7 @@ final class SearchDriver implements Scheduler.Listener {
     public void progress(long spent, long budget) {
         Duration time = context.budget().time();
         String activity =
-                "searching, " + Phrases.count(spent, "step") + (triage.hasNewBug() ? ", a failure is saved" : "");
+                "searching, " + Phrases.count(spent, "step") + (triage.hasBugThatFailsRun() ? ", a failure is saved" : "");
         if (time == null) {
             context.progress().at(activity, spent, budget);
         } else {

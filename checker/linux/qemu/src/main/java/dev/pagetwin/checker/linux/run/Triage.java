@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link SearchDriver} and {@link LitmusRun} use it as follows:
  *
  * <ol>
- *   <li>They pass failures to {@link #judge} as they find them. Each failure is saved to a temporary file at once.
+ *   <li>They pass failures to {@link #judgeFailures} as they find them. Each failure is saved to a temporary file at once.
  *       Then the <em>judge</em> ({@link KernelRun#judge}) repeats the failure, shrinks its program, and tries the
  *       program on the <em>base</em>, which is the kernel without the patch.
  *   <li>They call {@link #report}, which adds the bugs to the run's summary.
@@ -66,7 +66,7 @@ final class Triage {
      * @param strategy the name of the search strategy or litmus test that has found them
      * @return the work that this took, in the unit of the search's budget: average system calls
      */
-    long judge(String strategy, List<JobResult.Failed> failedPrograms) {
+    long judgeFailures(String strategy, List<JobResult.Failed> failedPrograms) {
         long costBefore = run.cost();
         for (JobResult.Failed failed : failedPrograms) {
             List<Failure> onTested = failed.ours();
@@ -79,7 +79,7 @@ final class Triage {
                 showJudging(onTested.get(0));
                 bugs.add(failed.earlier(), failed.program(), onTested);
                 creditAddedBugsTo(strategy);
-                hasBugThatFailsRun = firstNewBug() != null;
+                hasBugThatFailsRun = firstBugThatFailsRun() != null;
             }
         }
         // Remove the progress callback that showJudging() has installed.
@@ -155,7 +155,7 @@ final class Triage {
 
     /** The first new bug that the file of {@code --baseline} does not accept, or null. Such a bug fails the run. */
     @Nullable
-    Bug firstNewBug() {
+    Bug firstBugThatFailsRun() {
         return bugs.all().stream()
                 .filter(bug -> bug.isNew()
                         && !context.baseline().accepts(bug.signature().toString()))
@@ -182,7 +182,7 @@ final class Triage {
         return bugs.all().stream().allMatch(Bug::isKnown);
     }
 
-    boolean hasNewBug() {
+    boolean hasBugThatFailsRun() {
         return hasBugThatFailsRun;
     }
 

@@ -37,7 +37,7 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
     }
 
     /** Whether the bug is new, and nothing suggests that its program could show a security bug of the base. */
-    public boolean isNewAndRuledOutOnBase() {
+    public boolean isNewAndSafeToPublish() {
         return judgement instanceof Judgement.New blamed && blamed.baseCleared() && !harmsBase;
     }
 

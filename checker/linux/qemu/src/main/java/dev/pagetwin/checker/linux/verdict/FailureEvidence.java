@@ -35,7 +35,7 @@ public sealed interface FailureEvidence extends Evidence {
             if (bug.harmsBase()) {
                 return "; the base has another bug on this program";
             }
-            return bug.isNewAndRuledOutOnBase() ? "" : "; a related bug of the base could not be ruled out";
+            return bug.isNewAndSafeToPublish() ? "" : "; a related bug of the base could not be ruled out";
         }
 
         @Override

@@ -115,7 +115,7 @@ class BugsTest implements Bugs.Listener {
         Program program = Program.parse("setup pages=2; mmap len=2; madvise.guard-install va=1; mlock");
         Bug bug = new Bugs(judge(patched, base, Stop.NEVER), this).add(finding(patched, program));
         assertThat(bug.isNew()).isTrue();
-        assertThat(bug.isNewAndRuledOutOnBase()).isEqualTo(cleared);
+        assertThat(bug.isNewAndSafeToPublish()).isEqualTo(cleared);
     }
 
     @ParameterizedTest

@@ -20,7 +20,7 @@ public final class TriageAllowance {
      * Pays for {@code steps} as far as the allowance lasts, and returns the rest, which the search has to pay. Once the
      * run has failed, the search pays all.
      */
-    public long payAndReturnRest(long steps, boolean runHasFailed) {
+    public long payAndReturnUnpaidSteps(long steps, boolean runHasFailed) {
         long covered = runHasFailed ? 0 : Math.min(stepsLeft, steps);
         stepsLeft -= covered;
         return steps - covered;

@@ -59,7 +59,7 @@ public final class RaceStacks {
         Finding explained = new Finding(finding.earlier(), finding.program(), failure);
         return new Bug(
                 bug.signature(),
-                new Judgement.New(explained, bug.isNewAndRuledOutOnBase()),
+                new Judgement.New(explained, bug.isNewAndSafeToPublish()),
                 bug.count(),
                 bug.harmsBase(),
                 bug.attempts());

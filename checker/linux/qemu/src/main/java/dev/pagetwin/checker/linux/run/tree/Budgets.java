@@ -47,7 +47,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
      *
      * @param searches how many searches divide the share of {@code purpose} among them
      */
-    Budget forNewCode(Purpose purpose, int searches) {
+    Budget forSearchOfUnreachedCode(Purpose purpose, int searches) {
         return given.steps() == null ? Budget.DEFAULT : forSearchFromKnownCalls(purpose, searches);
     }
 

@@ -120,7 +120,7 @@ record CoverageStage(KernelPair pair) {
      * itself, and so none of the base's bugs counts as new.
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
-        Budget budget = budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCHES_SHARING_BUDGET);
+        Budget budget = budgets.forSearchOfUnreachedCode(Budgets.Purpose.DELETED_LINES, SEARCHES_SHARING_BUDGET);
         Session furtherSession = pair.session().forFurtherSearch("for deleted lines", budget);
         Predicate<BitSet> needsMoreCoverage = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
         KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
@@ -164,7 +164,7 @@ record CoverageStage(KernelPair pair) {
 
         List<TestResult> behaviourChanges = furtherSession.summary().changes();
         pair.session().summary().addFurtherSearch(furtherSession.summary(), "for deleted lines", behaviourChanges);
-        List<TestResult> testsToKeep = new ArrayList<>(results.problems());
+        List<TestResult> testsToKeep = new ArrayList<>(results.newFailuresAndInconclusiveTests());
         testsToKeep.addAll(behaviourChanges);
         return results.withTests(testsToKeep);
     }

@@ -140,7 +140,7 @@ final class LockdepStage {
         LockdepTests lockdepTests = new LockdepTests(tests, earlier, session.summary());
         SeriesResults results = pair.runInNewSession(testSession, earlier, lockdepTests::runOn);
         session.summary().addFurtherSearch(testSession.summary(), STAGE_LABEL, /* furtherChanges= */ List.of());
-        return results.withTests(results.problems().stream()
+        return results.withTests(results.newFailuresAndInconclusiveTests().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
     }

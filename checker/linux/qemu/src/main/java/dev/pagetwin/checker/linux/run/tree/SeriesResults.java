@@ -59,7 +59,7 @@ record SeriesResults(
     }
 
     /** The results that can change the verdict: new failures and inconclusive results. */
-    List<TestResult> problems() {
+    List<TestResult> newFailuresAndInconclusiveTests() {
         return tests.stream()
                 .filter(test -> test.isNewFailure() || test.isInconclusive())
                 .toList();
