@@ -182,8 +182,8 @@ public final class Corpus {
      * Estimates the chance that a transition's call still runs the same part of the patch if one property of its start
      * state, such as the folio size, is changed to {@code other}.
      */
-    public double chanceToKeepPath(Transition transition, Dimension.Value other) {
-        return pathOdds.chanceToKeepPath(transition, other);
+    public double chanceToRunSamePatchCode(Transition transition, Dimension.Value other) {
+        return pathOdds.chanceToRunSamePatchCode(transition, other);
     }
 
     /** Whether a transition has run changed code without the help of fault injection. */

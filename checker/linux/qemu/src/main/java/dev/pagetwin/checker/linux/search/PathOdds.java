@@ -40,9 +40,9 @@ final class PathOdds {
      * {@code other}. The estimate is the rate at which calls took the path with that value, divided by the rate with
      * the value that it replaces. The estimate may exceed 1.
      */
-    double chanceToKeepPath(Transition transition, Dimension.Value other) {
+    double chanceToRunSamePatchCode(Transition transition, Dimension.Value other) {
         int[] callsOnPath = callsOnPathOf(transition);
-        Dimension.Value replaced = transition.from().start().values().get(other.dimension());
+        Dimension.Value replaced = transition.from().start().values().get(other.dimensionIndex());
         double rateWithReplaced =
                 (callsOnPath[replaced.id()] + RATE_SMOOTHING) / (callsByValue[replaced.id()] + RATE_SMOOTHING);
         double expectedWithOther = callsByValue[other.id()] * rateWithReplaced;

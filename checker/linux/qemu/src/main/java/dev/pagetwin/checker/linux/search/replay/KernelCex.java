@@ -80,7 +80,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     public static List<String> listingWithHeadings(Finding finding) {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < finding.programs().size(); i++) {
-            lines.addAll(heading(finding, i));
+            lines.addAll(headingLines(finding, i));
             lines.addAll(listing(finding.programs().get(i)));
         }
         return lines;
@@ -90,7 +90,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      * Returns the lines to print above the program at an index. If the finding has several programs, that is one line,
      * such as "Program 2 follows in the same boot, and fails:". A single program needs no heading, so there are none.
      */
-    public static List<String> heading(Finding finding, int index) {
+    public static List<String> headingLines(Finding finding, int index) {
         if (finding.earlier().isEmpty()) {
             return List.of();
         }

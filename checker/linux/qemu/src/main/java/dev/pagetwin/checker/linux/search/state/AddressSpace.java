@@ -201,7 +201,7 @@ public final class AddressSpace {
      * Returns copies of a call that together act on all mapped pages: one copy for each contiguous mapped range of each
      * process. A copy is left out if the specification cannot predict it.
      */
-    public List<Call> onEachVma(Call call) {
+    public List<Call> callsCoveringAllPages(Call call) {
         return AnyCalls.onAllPages(memory, call);
     }
 

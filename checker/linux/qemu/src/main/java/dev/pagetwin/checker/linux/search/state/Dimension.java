@@ -38,7 +38,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
      * guard}.
      *
      * @param id its index in {@link #VALUES}
-     * @param dimension the index of its dimension in {@link #ALL}
+     * @param dimensionIndex the index of its dimension in {@link #ALL}
      * @param meaning a description for the user
      * @param settings arguments for the test program's first two calls, setup and mmap
      * @param needs what the value requires of other dimensions. Each item is a list of conditions that must all hold,
@@ -48,7 +48,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
      */
     public record Value(
             int id,
-            int dimension,
+            int dimensionIndex,
             String name,
             String meaning,
             List<String> settings,
@@ -63,7 +63,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
 
         /** Returns the index of this value within its dimension. The default has index 0. */
         int indexInDimension() {
-            Value defaultValue = ALL.get(dimension).values.get(0);
+            Value defaultValue = ALL.get(dimensionIndex).values.get(0);
             return id - defaultValue.id;
         }
 
@@ -80,7 +80,7 @@ public record Dimension(String name, boolean describesPage, boolean rare, List<V
         /** Returns a text such as {@code folio=pmd}. */
         @Override
         public String toString() {
-            return ALL.get(dimension).name + "=" + name;
+            return ALL.get(dimensionIndex).name + "=" + name;
         }
     }
 

@@ -50,7 +50,7 @@ public record StartState(List<Value> values) {
     /** Returns a copy in which each given value replaces that of its dimension. The result may be an invalid state. */
     public StartState with(List<Value> others) {
         List<Value> changed = new ArrayList<>(values);
-        others.forEach(value -> changed.set(value.dimension(), value));
+        others.forEach(value -> changed.set(value.dimensionIndex(), value));
         return new StartState(changed);
     }
 
@@ -62,7 +62,7 @@ public record StartState(List<Value> values) {
     /** Returns this state's value of the dimension with the given name. */
     public Value get(String dimension) {
         // A dimension does not know its own index, but each of its values does.
-        int index = Dimension.named(dimension).values().get(0).dimension();
+        int index = Dimension.named(dimension).values().get(0).dimensionIndex();
         return values.get(index);
     }
 
@@ -124,7 +124,7 @@ public record StartState(List<Value> values) {
     /** The values that are not the default. */
     public List<Value> nonDefaultValues() {
         return values.stream()
-                .filter(value -> !DEFAULT.values.get(value.dimension()).equals(value))
+                .filter(value -> !DEFAULT.values.get(value.dimensionIndex()).equals(value))
                 .toList();
     }
 

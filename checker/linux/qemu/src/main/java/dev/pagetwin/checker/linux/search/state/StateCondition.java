@@ -17,7 +17,7 @@ record StateCondition(int dimension, long mask) {
 
     /** The condition that the value's dimension has exactly this value. */
     static StateCondition is(Value value) {
-        return new StateCondition(value.dimension(), bitOf(value));
+        return new StateCondition(value.dimensionIndex(), bitOf(value));
     }
 
     /** Parses a text such as {@code place=swap,mapped} or {@code place!=swap}. */

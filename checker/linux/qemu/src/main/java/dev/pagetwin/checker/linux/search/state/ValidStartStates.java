@@ -45,7 +45,7 @@ public final class ValidStartStates {
     public @Nullable StartState nearestWith(StartState state, List<Value> wanted) {
         List<Value> values = new ArrayList<>(state.with(wanted).values());
         BitSet fixed = new BitSet();
-        wanted.forEach(value -> fixed.set(value.dimension()));
+        wanted.forEach(value -> fixed.set(value.dimensionIndex()));
         if (!values.containsAll(wanted)) {
             // Two wanted values belong to the same dimension.
             return null;
@@ -101,7 +101,7 @@ public final class ValidStartStates {
             for (ValueConflicts.Conflict conflict : conflicts.of(value)) {
                 if (conflict.appliesTo(values)) {
                     // A conflict involves the value's own dimension, and the dimension of each of its conditions.
-                    List<Integer> freeDimensions = new ArrayList<>(List.of(value.dimension()));
+                    List<Integer> freeDimensions = new ArrayList<>(List.of(value.dimensionIndex()));
                     conflict.conditions().forEach(condition -> freeDimensions.add(condition.dimension()));
                     freeDimensions.removeIf(fixed::get);
                     // Change later dimensions first. The early ones, such as backing and folio size, are then kept if

@@ -26,7 +26,7 @@ final class ValueCombinations {
      */
     static void forEachWith(Value value, List<Value> others, IntConsumer action) {
         for (Value second : others) {
-            if (second.dimension() == value.dimension()) {
+            if (second.dimensionIndex() == value.dimensionIndex()) {
                 continue;
             }
             // A pair is encoded as a triple that repeats its greater id: (3, 7) becomes (3, 7, 7).
@@ -37,8 +37,8 @@ final class ValueCombinations {
             for (Value third : others) {
                 // The third value must come from a later dimension than the second, or each triple would be visited
                 // twice.
-                if (third.dimension() > second.dimension()
-                        && third.dimension() != value.dimension()
+                if (third.dimensionIndex() > second.dimensionIndex()
+                        && third.dimensionIndex() != value.dimensionIndex()
                         && describesPage(third)) {
                     action.accept(encode(value.id(), second.id(), third.id()));
                 }
@@ -48,7 +48,7 @@ final class ValueCombinations {
 
     /** Whether a value's dimension describes the page itself, so that its triples are covered too. */
     private static boolean describesPage(Value value) {
-        return Dimension.ALL.get(value.dimension()).describesPage();
+        return Dimension.ALL.get(value.dimensionIndex()).describesPage();
     }
 
     /**

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class ValueConflicts {
     /** The index of the dimension {@code half}. With {@code place=swap,half=place}, only half the pages are swapped. */
-    private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
+    private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimensionIndex();
 
     /**
      * A conflict of one value. It applies to each state in which all of its conditions hold. A condition restricts one
@@ -120,7 +120,7 @@ final class ValueConflicts {
         List<Call> calls = requiredCalls(value);
         boolean splitsPagesInHalves = StartState.DEFAULT.with(List.of(value)).is("half!=none");
         List<Value> earlierValues = Dimension.VALUES.stream()
-                .filter(other -> other.dimension() < value.dimension())
+                .filter(other -> other.dimensionIndex() < value.dimensionIndex())
                 .toList();
         List<Conflict> conflicts = new ArrayList<>();
         for (Value other : earlierValues) {

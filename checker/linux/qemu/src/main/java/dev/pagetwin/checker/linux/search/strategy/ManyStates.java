@@ -90,7 +90,7 @@ final class ManyStates implements Source {
         candidates.removeAll(start.values());
         // The call should still run the same part of the patch in the new state. The corpus estimates how likely that
         // is for each value. A value with an estimate of 30 % stays a candidate 30 % of the time.
-        candidates.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
+        candidates.removeIf(value -> !dice.withProbability(corpus.chanceToRunSamePatchCode(transition, value)));
         while (!candidates.isEmpty()) {
             Dimension.Value value = triedValues.takeLeastTried(candidates, 1).get(0);
             List<Dimension.Value> wanted = List.of(backing, folioSize, value);

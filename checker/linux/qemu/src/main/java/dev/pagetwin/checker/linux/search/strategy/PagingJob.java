@@ -69,7 +69,7 @@ record PagingJob(List<Program> programs) implements Job {
      * other pages by readahead. Returns null if the rules would not require all pages to be reclaimed.
      */
     private static @Nullable AddressSpace withReclaim(AddressSpace after) {
-        AddressSpace space = after.then(after.onEachVma(Call.of(CallType.MUNLOCK)));
+        AddressSpace space = after.then(after.callsCoveringAllPages(Call.of(CallType.MUNLOCK)));
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
             return null;
         }
@@ -79,7 +79,7 @@ record PagingJob(List<Program> programs) implements Job {
                 .with(Arg.MM, observation.get(0).mm());
         List<Call> calls = new ArrayList<>(List.of(reclaim));
         calls.addAll(observation);
-        space.onEachVma(Call.of(CallType.LOAD)).stream().limit(1).forEach(calls::add);
+        space.callsCoveringAllPages(Call.of(CallType.LOAD)).stream().limit(1).forEach(calls::add);
         calls.add(reclaim);
         calls.addAll(observation);
         return space.then(calls);
@@ -87,7 +87,7 @@ record PagingJob(List<Program> programs) implements Job {
 
     /** Locks all VMAs, makes the call, and observes the pages. The lock is MLOCK_ONFAULT, so it faults no page in. */
     private static @Nullable AddressSpace withMoveInLockedVmas(AddressSpace before, Move move) {
-        AddressSpace locked = before.then(before.onEachVma(Call.of(CallType.MLOCK)));
+        AddressSpace locked = before.then(before.callsCoveringAllPages(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(move);
         return after == null ? null : after.then(after.observationCalls(/* withVmasAndCounters= */ false));
     }

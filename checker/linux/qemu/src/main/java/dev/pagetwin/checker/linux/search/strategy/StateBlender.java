@@ -29,10 +29,10 @@ record StateBlender(Corpus corpus, Dice dice) {
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
         List<Dimension.Value> drawnValues = dice.shuffled(target.values());
-        drawnValues.removeIf(value -> !dice.withProbability(corpus.chanceToKeepPath(transition, value)));
+        drawnValues.removeIf(value -> !dice.withProbability(corpus.chanceToRunSamePatchCode(transition, value)));
         // For each property whose target value was not drawn, the new state must keep the old value.
         List<Dimension.Value> requiredValues = new ArrayList<>(start.values());
-        requiredValues.removeIf(value -> drawnValues.contains(target.values().get(value.dimension())));
+        requiredValues.removeIf(value -> drawnValues.contains(target.values().get(value.dimensionIndex())));
         // Adopt the drawn values one by one. Skip a value if no valid state has it together with the required values.
         for (Dimension.Value value : drawnValues) {
             requiredValues.add(value);

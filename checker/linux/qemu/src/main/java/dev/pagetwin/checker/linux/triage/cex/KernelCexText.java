@@ -61,7 +61,7 @@ public final class KernelCexText {
         List<String> lines = new ArrayList<>();
         List<Program> earlier = finding.earlier();
         for (int i = 0; i < earlier.size(); i++) {
-            lines.addAll(KernelCex.heading(finding, i));
+            lines.addAll(KernelCex.headingLines(finding, i));
             earlier.get(i).toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
             lines.add("");
         }
@@ -71,7 +71,7 @@ public final class KernelCexText {
     /** Formats the failing program, which is the last one: its heading, its settings and its numbered calls. */
     private static List<String> failingProgramLines(Finding finding) {
         List<String> lines =
-                new ArrayList<>(KernelCex.heading(finding, finding.earlier().size()));
+                new ArrayList<>(KernelCex.headingLines(finding, finding.earlier().size()));
         lines.addAll(wrap("      ", finding.program().setup().toString()));
         lines.addAll(new CallListing(finding).allCalls());
         return lines;

@@ -30,9 +30,9 @@ public class StartStatesTest {
     }
 
     private static Stream<List<Value>> extended(List<Value> values) {
-        int last = values.get(values.size() - 1).dimension();
+        int last = values.get(values.size() - 1).dimensionIndex();
         return Dimension.VALUES.stream()
-                .filter(value -> value.dimension() > last)
+                .filter(value -> value.dimensionIndex() > last)
                 .map(value -> Stream.concat(values.stream(), Stream.of(value)).toList());
     }
 
@@ -50,7 +50,7 @@ public class StartStatesTest {
         Stream<List<Value>> triples = pairs.stream()
                 .flatMap(StartStatesTest::extended)
                 .filter(triple -> triple.stream()
-                        .allMatch(value -> Dimension.ALL.get(value.dimension()).describesPage()));
+                        .allMatch(value -> Dimension.ALL.get(value.dimensionIndex()).describesPage()));
         assertThat(Stream.concat(pairs.stream(), triples))
                 .filteredOn(values -> !covered(values) && VALID.nearestWith(StartState.DEFAULT, values) != null)
                 .isEmpty();

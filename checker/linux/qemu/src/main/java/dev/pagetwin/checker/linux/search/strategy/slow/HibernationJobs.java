@@ -115,6 +115,6 @@ record HibernationJobs(Capabilities kernel, ValidStartStates validStartStates) {
     }
 
     private static List<Dimension.Value> valuesOfSameDimension(Dimension.Value value) {
-        return Dimension.ALL.get(value.dimension()).values();
+        return Dimension.ALL.get(value.dimensionIndex()).values();
     }
 }
