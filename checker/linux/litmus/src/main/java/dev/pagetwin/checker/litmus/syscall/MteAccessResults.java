@@ -76,7 +76,7 @@ final class MteAccessResults {
         return ThreadAbi.bits(Effect.ACCESS);
     }
 
-    /** Decodes a result of {@code mte.access}, or an error of any call. */
+    /** Decodes a result of {@code mte.access}, which may be an error. */
     static String describe(long result) {
         return result <= 0
                 ? "result " + Errno.text(result)

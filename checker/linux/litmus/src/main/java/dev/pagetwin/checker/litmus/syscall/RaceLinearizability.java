@@ -4,8 +4,8 @@ import java.util.List;
 
 /**
  * Decides whether a race between two threads is linearizable, so that the specification can predict it. One thread
- * makes the <em>first call</em>, and meanwhile a second thread makes one or more calls. The race is linearizable if, on
- * each page, the first call seems to take effect before, between or after the calls of the second thread.
+ * makes the <em>first call</em>, and meanwhile a second thread makes one or more calls. The race is linearizable if its
+ * results are always those of some serial order: the first call before, between or after the second thread's calls.
  *
  * <p>For example, a store that races with {@code MADV_DONTNEED} comes either before or after it, so that race is
  * linearizable. A store that races with {@code process_vm_readv} is not, since the read may see half of the
@@ -26,7 +26,7 @@ final class RaceLinearizability {
         }
         Call first = race.first();
         for (Call other : race.racingCalls()) {
-            if (mayBeSeenHalfDone(first, other) || mayBeSeenHalfDone(other, first)) {
+            if (mayInterleave(first, other) || mayInterleave(other, first)) {
                 return false;
             }
         }
@@ -64,24 +64,29 @@ final class RaceLinearizability {
 
     /** Whether two calls give the same address, or the same file offset. */
     private static boolean nameSamePage(Call first, Call other) {
-        return first.type().takes(Arg.VA) == other.type().takes(Arg.VA)
-                && first.va() == other.va()
-                && first.get(Arg.OFF) == other.get(Arg.OFF);
+        boolean bothByAddressOrNeither = first.type().takes(Arg.VA) == other.type().takes(Arg.VA);
+        return bothByAddressOrNeither && first.va() == other.va() && first.get(Arg.OFF) == other.get(Arg.OFF);
     }
 
-    /**
-     * A memory access is atomic if it is one instruction. All other calls are atomic for each page, except
-     * {@code vmlck}, which reads the process's count of locked pages.
-     */
     private static boolean isAtomicPerPage(Call call) {
-        boolean oneInstruction = call.len() == 1 && !call.has(Arg.GRANULES) && call.type() != CallType.READ;
-        return call.type().isMemoryAccess() ? oneInstruction : call.type() != CallType.VMLCK;
+        if (call.type().isMemoryAccess()) {
+            return accessesOneGranule(call);
+        }
+        // vmlck is the exception: it reads the count of locked pages of the whole process.
+        return call.type() != CallType.VMLCK;
+    }
+
+    /** Whether an access covers just one granule (16 bytes) of one page. */
+    private static boolean accessesOneGranule(Call access) {
+        boolean coversSeveralGranules = access.has(Arg.GRANULES);
+        boolean coversWholePage = access.type() == CallType.READ;
+        return access.len() == 1 && !coversSeveralGranules && !coversWholePage;
     }
 
     /**
-     * Whether two accesses could see an munmap, or an mremap that shrinks, half done. The kernel removes the VMA before
+     * Whether the race could show an munmap, or an mremap that shrinks, half done. The kernel removes the VMA before
      * the PTEs. In between, an access that needs the kernel's help fails, while a later access through a PTE still
-     * succeeds.
+     * succeeds. It takes two accesses to notice that: a single one just seems to come before or after the munmap.
      */
     private static boolean maySeeHalfOfMunmap(Step race) {
         Call first = race.first();
@@ -91,11 +96,11 @@ final class RaceLinearizability {
         long accessesOfProcess = race.calls().stream()
                 .filter(call -> call.type().isMemoryAccess() && call.mm() == first.mm())
                 .count();
-        return accessesOfProcess > 1;
+        return accessesOfProcess >= 2;
     }
 
-    /** Whether {@code observer} could see {@code call} half done, with a result that neither order of the two gives. */
-    private static boolean mayBeSeenHalfDone(Call call, Call observer) {
+    /** Whether {@code observer} could run in the middle of {@code call}, with a result that neither order gives. */
+    private static boolean mayInterleave(Call call, Call observer) {
         // open(2) promises no coherence between O_DIRECT and a mapping that is used at the same time.
         if (call.type() == CallType.FILE_WRITE && call.is(Arg.IO, "direct")) {
             return true;
@@ -127,8 +132,12 @@ final class RaceLinearizability {
     /** Whether {@code call} copies a granule (16 bytes) in pieces, and one of the two calls writes that granule. */
     private static boolean mayTearGranule(Call call, Call other) {
         boolean accessSameGranule = other.type().isMemoryAccess() && call.get(Arg.GRANULE) == other.get(Arg.GRANULE);
-        boolean eitherWrites = call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA);
+        boolean eitherWrites = writesData(call) || writesData(other);
         return call.type().has(CallFlag.COPIES_IN_PIECES) && accessSameGranule && eitherWrites;
+    }
+
+    private static boolean writesData(Call call) {
+        return call.type().takes(Arg.DATA);
     }
 
     /**

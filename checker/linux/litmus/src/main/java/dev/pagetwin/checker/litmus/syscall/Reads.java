@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
  * each page. After a store of 7 and {@code MADV_FREE}, for example, a page holds either 7 or 0. A load of any other
  * number is a violation. A load of 0 is right, and leaves 0 as the only possible content.
  *
- * <p>Each rule below gives a precondition, and then the function that judges what the call has read.
- * {@code definedOnlyIf} adds a condition without which the specification does not predict the call.
+ * <p>Each rule below first says when Linux allows the call, and then how to judge what the call has read.
+ * {@code definedOnlyIf} leaves out cases that Linux may allow, but that the specification does not predict.
  */
 final class Reads {
     /** Reads the data and tags of whole pages. */
@@ -66,72 +66,90 @@ final class Reads {
 
     private static Memory judgeEachPage(Memory before, Call call, Field[] fields, Observation seen) throws Violation {
         Memory memory = before;
-        for (int i = 0; i < call.len(); i++) {
-            if (Faults.judgeAccessTookPlace(memory, call, i, Flag.READ, seen)) {
-                Content read = seen.pages().get(i).content();
-                memory = judgePageRead(memory, call, i, fields, read);
+        for (int pageIndex = 0; pageIndex < call.len(); pageIndex++) {
+            boolean reachedPage = Faults.judgeAccessTookPlace(memory, call, pageIndex, Flag.READ, seen);
+            if (reachedPage) {
+                Content read = seen.pages().get(pageIndex).content();
+                memory = judgePageRead(memory, call, pageIndex, fields, read);
             }
         }
         return memory;
     }
 
-    /** Checks what the call has read from its i-th page, and returns the state with only the contents that agree. */
-    static Memory judgePageRead(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
-        Range pageRange = call.range().page(i);
+    /**
+     * Checks what the call has read from one page, and returns the state with only the contents that agree.
+     *
+     * @param pageIndex 0 for the call's first page
+     */
+    static Memory judgePageRead(Memory memory, Call call, int pageIndex, Field[] fields, Content read)
+            throws Violation {
+        Range pageRange = call.range().page(pageIndex);
         Set<Content> possible = memory.possibleContents(pageRange.mm(), pageRange.va());
         Set<Content> matching = possible;
         // A KVM guest sees the tags of every page, even without PROT_MTE.
-        boolean seesTags =
-                memory.firstPageOf(pageRange).vma().has(Flag.MTE) || call.type().isByKvmGuest();
+        boolean seesTags = vmaOf(memory, pageRange).has(Flag.MTE) || call.type().isByKvmGuest();
         for (Field field : fields) {
             if (field == Field.TAG && !seesTags) {
-                // Without PROT_MTE every tag must read as 0, which tells nothing about the page's real tags.
-                requireMatching(Set.of(Content.ZERO), call, i, field, seen);
+                requireZeroTags(call, pageIndex, read);
             } else {
-                matching = requireMatching(matching, call, i, field, seen);
+                matching = requireMatching(matching, call, pageIndex, field, read);
             }
         }
         return matching.size() == possible.size() ? memory : keepOnly(memory, pageRange, matching);
     }
 
+    private static Vma vmaOf(Memory memory, Range pageRange) {
+        return memory.firstPageOf(pageRange).vma();
+    }
+
+    /** Without {@code PROT_MTE} every tag must read as 0, which tells nothing about the page's real tags. */
+    private static void requireZeroTags(Call call, int pageIndex, Content read) throws Violation {
+        if (firstWrongGranule(Content.ZERO, call, Field.TAG, read) >= 0) {
+            throw wrongRead(Set.of(Content.ZERO), call, pageIndex, Field.TAG, read);
+        }
+    }
+
     /**
-     * Returns the possible contents that agree with what the call has read from its i-th page.
+     * Returns the possible contents that agree with what the call has read from one page.
      *
      * @throws Violation if there are none
      */
-    static Set<Content> requireMatching(Set<Content> possible, Call call, int i, Field field, Content seen)
+    static Set<Content> requireMatching(Set<Content> possible, Call call, int pageIndex, Field field, Content read)
             throws Violation {
-        Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule(content, call, field, seen) < 0);
+        Set<Content> matching = Sets.filter(possible, content -> firstWrongGranule(content, call, field, read) < 0);
         if (matching.isEmpty()) {
-            throw wrongRead(possible, call, i, field, seen);
+            throw wrongRead(possible, call, pageIndex, field, read);
         }
         return matching;
     }
 
     /** The first granule (16 bytes) in which a content differs from what was read. Negative if there is none. */
-    private static int firstWrongGranule(Content content, Call call, Field field, Content seen) {
+    private static int firstWrongGranule(Content content, Call call, Field field, Content read) {
         // A call reads either one granule, or the whole page.
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-        return content.firstDifferingGranule(seen, field, call.get(Arg.GRANULE), count);
+        return content.firstDifferingGranule(read, field, call.get(Arg.GRANULE), count);
     }
 
-    /** Describes a read that no possible content explains, by comparing it with the contents that agree the longest. */
-    private static Violation wrongRead(Set<Content> possible, Call call, int i, Field field, Content seen) {
+    /**
+     * Describes a read that no possible content explains. If one content is wrong from granule 0 on, and another only
+     * from granule 5 on, the second is the closer match. So the message is about granule 5.
+     */
+    private static Violation wrongRead(Set<Content> possible, Call call, int pageIndex, Field field, Content read) {
         int granule = possible.stream()
-                .mapToInt(content -> firstWrongGranule(content, call, field, seen))
+                .mapToInt(content -> firstWrongGranule(content, call, field, read))
                 .max()
                 .orElseThrow();
         List<Long> allowed = possible.stream()
-                .filter(content -> firstWrongGranule(content, call, field, seen) == granule)
+                .filter(content -> firstWrongGranule(content, call, field, read) == granule)
                 .map(content -> (long) content.get(field, granule))
                 .distinct()
                 .sorted()
                 .toList();
-        int found = seen.get(field, granule);
-        String message = "page " + (call.firstPage() + i) + ", granule " + granule + ": read "
+        int found = read.get(field, granule);
+        String message = "page " + (call.firstPage() + pageIndex) + ", granule " + granule + ": read "
                 + (found == Content.TORN ? "mixed bytes" : field.name().toLowerCase(Locale.ROOT) + " " + found)
                 + ", expected " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
-        return new Violation(new Violation.Mismatch(kind(field, found), i, granule, found, allowed), message);
+        return new Violation(new Violation.Mismatch(kind(field, found), pageIndex, granule, found, allowed), message);
     }
 
     private static Violation.Kind kind(Field field, int found) {
@@ -143,7 +161,8 @@ final class Reads {
 
     /** Keeps only the contents whose tag explains why the load has passed or failed its tag check. */
     private static Memory judgeCheckedLoad(Memory memory, Call call, Observation seen) throws Violation {
-        if (!Faults.judgeAccessTookPlace(memory, call, /* i= */ 0, Flag.READ, seen)) {
+        boolean reachedPage = Faults.judgeAccessTookPlace(memory, call, /* i= */ 0, Flag.READ, seen);
+        if (!reachedPage) {
             return memory;
         }
         Fault fault = seen.pages().get(0).fault();
@@ -163,21 +182,22 @@ final class Reads {
 
     /** Keeps only the given contents of a page: in the file for a shared mapping, and otherwise in the process. */
     private static Memory keepOnly(Memory memory, Range pageRange, Set<Content> contents) {
-        Vma vma = memory.firstPageOf(pageRange).vma();
+        Vma vma = vmaOf(memory, pageRange);
         if (vma.shared()) {
             return memory.withFileContents(vma.offset(), /* len= */ 1, old -> contents);
         }
-        return memory.withEachPageChanged(
-                pageRange, page -> new Page(vma, valuesThatMayHold(contents, memory, page, vma)));
+        return memory.withEachPageChanged(pageRange, page -> keepOnlyInPrivatePage(memory, page, contents));
     }
 
     /**
-     * A private page is described by a set of {@link PageValue}s. Each is either an anonymous page with one content, or
-     * the file's page, which may have several. Returns those that may hold one of these contents.
+     * A page of a private mapping may be the process's own copy, or may still be the file's page. Each such
+     * possibility is a {@link PageValue}. If the copy would hold 7 and the file holds 3, a read of 7 rules out the
+     * file's page.
      */
-    private static Set<PageValue> valuesThatMayHold(Set<Content> contents, Memory memory, Page page, Vma vma) {
-        return Sets.filter(
+    private static Page keepOnlyInPrivatePage(Memory memory, Page page, Set<Content> contents) {
+        Set<PageValue> stillPossible = Sets.filter(
                 page.valuesAfterPossibleReclaim(),
-                value -> Sets.any(memory.possibleContents(vma, value), contents::contains));
+                value -> Sets.any(memory.possibleContents(page.vma(), value), contents::contains));
+        return new Page(page.vma(), stillPossible);
     }
 }

@@ -25,6 +25,9 @@ public final class ThreadAbi {
     private static final long POINTER_REFUSED = 0;
     private static final long POINTER_ACCEPTED = 1;
 
+    /** The result of {@code mte.refusal of=store-only} if the kernel announces that mode in HWCAP3, and accepts it. */
+    private static final long STORE_ONLY_SUPPORTED = 1;
+
     /** {@code mte.state} reads one of a thread's MTE settings. */
     static final Rule STATE = expectingResult(MteStateResults::expected, MteStateResults::describe)
             .definedOnlyIf((memory, call) -> MteStateResults.isObservable(call));
@@ -35,8 +38,8 @@ public final class ThreadAbi {
      * <ul>
      *   <li>If the thread asks for both sync and async checks, the CPU's preferred mode decides. We do not know the
      *       machine's own preference, so the call must set one.
-     *   <li>{@code amid=yes} puts the accessed granule in the middle of a longer buffer. That is only for accesses by
-     *       the kernel.
+     *   <li>Only the kernel's accesses can have {@code amid=yes}. The kernel then copies three granules, of which
+     *       only the middle one can have the wrong tag.
      * </ul>
      */
     static final Rule ACCESS = expectingResult(
@@ -85,28 +88,35 @@ public final class ThreadAbi {
         };
     }
 
-    /**
-     * Checks the result of {@code mte.refusal}. For ptrace on a page without {@code PROT_MTE}, Linux returns EIO, while
-     * the documentation of Linux 6.12 says EOPNOTSUPP. Both are accepted.
-     */
+    /** Checks the result of {@code mte.refusal}. */
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
         String request = call.valueText(Arg.OF);
-        if (request.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
+        if (isAlsoAllowed(request, seen.result())) {
             return memory;
         }
-        // Asking for the store-only mode is valid on a kernel that announces the mode in HWCAP3. The call returns 1 if
-        // such a kernel has accepted the request.
-        if (request.equals("store-only") && seen.result() == 1) {
-            return memory;
-        }
-        String error = switch (request) {
-            case "peek-hole", "poke-hole", "peek-untagged", "poke-untagged" -> "EIO";
-            case "peek-buffer", "poke-buffer", "kernel-buffer", "iovec", "read-only-iovec" -> "EFAULT";
-            case "undumpable" -> "EPERM";
-            default -> "EINVAL";
+        return Rule.requireResult(usualResult(request), memory, seen);
+    }
+
+    private static long usualResult(String request) {
+        return switch (request) {
+            // With a short buffer, ptrace succeeds for the tags that fit.
+            case "peek-short", "poke-short" -> SHORT_BUFFER;
+            case "peek-hole", "poke-hole", "peek-untagged", "poke-untagged" -> Errno.resultOfName("EIO");
+            case "peek-buffer", "poke-buffer", "kernel-buffer", "iovec", "read-only-iovec" ->
+                Errno.resultOfName("EFAULT");
+            case "undumpable" -> Errno.resultOfName("EPERM");
+            default -> Errno.resultOfName("EINVAL");
         };
-        // With a short buffer, the request succeeds for the tags that fit. Every other request gets its error.
-        return Rule.requireResult(request.endsWith("short") ? SHORT_BUFFER : Errno.resultOfName(error), memory, seen);
+    }
+
+    /** Whether a request may have this result instead of its usual one. */
+    private static boolean isAlsoAllowed(String request, long result) {
+        return switch (request) {
+            // For ptrace on a page without PROT_MTE, Linux returns EIO, but the documentation of 6.12 says EOPNOTSUPP.
+            case "peek-untagged", "poke-untagged" -> Errno.text(result).equals("EOPNOTSUPP");
+            case "store-only" -> result == STORE_ONLY_SUPPORTED;
+            default -> false;
+        };
     }
 
     /** Encodes effects as a result of {@code mte.access}. */
@@ -127,7 +137,7 @@ public final class ThreadAbi {
                 return memory;
             }
             String found =
-                    seen.result() < 0 ? MteAccessResults.describe(seen.result()) : describe.apply(call, seen.result());
+                    seen.result() < 0 ? "result " + Errno.text(seen.result()) : describe.apply(call, seen.result());
             throw new Violation(
                     new Violation.Mismatch(
                             Violation.Kind.WRONG_RESULT,

@@ -29,7 +29,8 @@ final class Userfaultfd {
 
     /**
      * {@code UFFDIO_REGISTER} replaces the range's modes. If the new modes lack write protection, a page may still keep
-     * its write-protect PTE bit.
+     * its write-protect PTE bit. The specification never combines userfaultfd with guard markers, in either order: see
+     * {@link Madvise#GUARD_INSTALL}.
      */
     static final Rule REGISTER = Rule.succeedingWithEffect(Userfaultfd::acceptsRegister, Userfaultfd::register)
             .definedOnlyIf(Rule.everyVma(vma -> !vma.has(Flag.GUARD)));
@@ -59,14 +60,20 @@ final class Userfaultfd {
 
     /** Whether every VMA of the range can be registered in the call's mode. */
     private static boolean acceptsRegister(Memory memory, Call call) {
-        // Some kernels refuse to take a VMA out of wp mode. So a call on such a VMA must keep that mode, or say with
-        // ends-wp=yes that it ends the mode on purpose.
-        boolean mayRegisterWpVma = call.has(Arg.ENDS_WP) || call.valueText(Arg.MODE).contains("wp");
+        return memory.allVmasMatch(call.range(), vma -> canRegister(memory, call, vma));
+    }
+
+    private static boolean canRegister(Memory memory, Call call, Vma vma) {
+        if (!vma.mapped() || vma.has(Flag.DROPPABLE) || memory.mapsDiskFile(vma)) {
+            return false;
+        }
+        // Some kernels refuse to take a VMA out of wp mode. A call that does so must declare it with ends-wp=yes.
+        boolean endsWpMode = vma.has(Flag.UFFD_WP) && !call.valueText(Arg.MODE).contains("wp");
+        if (endsWpMode && !call.has(Arg.ENDS_WP)) {
+            return false;
+        }
         boolean needsFile = call.is(Arg.MODE, "minor");
-        return memory.allVmasMatch(call.range(), vma -> {
-            boolean isSupported = vma.mapped() && !vma.has(Flag.DROPPABLE) && !memory.mapsDiskFile(vma);
-            return isSupported && (mayRegisterWpVma || !vma.has(Flag.UFFD_WP)) && (vma.fileBacked() || !needsFile);
-        });
+        return !needsFile || vma.fileBacked();
     }
 
     private static Memory register(Memory memory, Call call) {
@@ -76,13 +83,16 @@ final class Userfaultfd {
 
     /** The page after it is registered in a mode such as {@code missing+wp}. */
     private static Page registered(Page page, String mode) {
-        // Without the wp mode, the page may or may not lose its write protection.
-        Page after = mode.contains("wp")
-                ? page
-                : page.withAlternatives(page.unregistered().values());
+        Page after = mode.contains("wp") ? page : maybeUnprotected(page);
         return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
                 .with(Flag.UFFD_WP, mode.contains("wp"))
                 .with(Flag.UFFD_MINOR, mode.contains("minor"));
+    }
+
+    /** The page if it may have lost its write protection, as by {@code UFFDIO_UNREGISTER}, or may have kept it. */
+    private static Page maybeUnprotected(Page page) {
+        Set<PageValue> valuesIfUnregistered = page.unregistered().values();
+        return page.withAlternatives(valuesIfUnregistered);
     }
 
     /** With {@code wp=yes} a copy also write-protects its pages, so the range must be registered in wp mode. */
@@ -129,31 +139,36 @@ final class Userfaultfd {
         return memory;
     }
 
-    /** The number of pages that the call has filled or moved, which may not exceed its range. Negative for an error. */
+    /** The number of pages that the call has filled or moved, which may not exceed its range. */
     private static long pagesDone(Call call, Observation seen) throws Violation {
         if (seen.result() > call.len()) {
             throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
         }
-        return seen.result();
+        boolean hasFailed = seen.result() < 0;
+        return hasFailed ? 0 : seen.result();
     }
 
     /**
-     * Throws if the page certainly existed already, since the call should then have failed with EEXIST. Two kinds of
-     * page may be empty: a page of zeros, and a page of a private file mapping that has no private copy yet.
+     * Throws if the page certainly existed already, since the call should then have failed with EEXIST. The
+     * specification does not track PTEs. So a page that reads as zeros passes, because it may never have been faulted
+     * in. So does a page of a private file mapping that may have no private copy yet.
      */
-    private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
+    private static void requireEmpty(Memory memory, Range pageRange, int pageIndex) throws Violation {
         Page page = memory.firstPageOf(pageRange);
         boolean mayLackPrivateCopy = !page.vma().shared() && Sets.any(page.values(), PageValue::showsFile);
-        if (!mayLackPrivateCopy && !Faults.mayBeMissing(memory, page)) {
-            // The call should have stopped after i pages, and has done at least one more.
-            throw new Violation(
-                    new Violation.Mismatch(
-                            Violation.Kind.WRONG_RESULT,
-                            /* page= */ i,
-                            /* granule= */ 0,
-                            /* found= */ i + 1,
-                            /* allowed= */ List.of((long) i)),
-                    "page " + pageRange.va() + ": was replaced, expected EEXIST");
+        if (mayLackPrivateCopy || Faults.mayBeMissing(memory, page)) {
+            return;
         }
+        // The call should have stopped before this page.
+        long pagesAllowed = pageIndex;
+        long pagesDoneAtLeast = pageIndex + 1;
+        throw new Violation(
+                new Violation.Mismatch(
+                        Violation.Kind.WRONG_RESULT,
+                        pageIndex,
+                        /* granule= */ 0,
+                        pagesDoneAtLeast,
+                        List.of(pagesAllowed)),
+                "page " + pageRange.va() + ": was replaced, expected EEXIST");
     }
 }

@@ -14,8 +14,9 @@ import java.util.stream.LongStream;
 /**
  * The {@link Rule}s of userfaultfd's write protection ({@code userfaultfd.rst}).
  *
- * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page
- * raises a userfault. In asynchronous mode the write takes place instead, and ends the protection.
+ * <p>A write to a protected page raises a userfault. In asynchronous mode the write takes place instead, and ends the
+ * protection. The kernel must not lose the protection while the page keeps its contents: not in swap, for example, and
+ * not if the page holds only zeros.
  *
  * <p>The specification does not always know whether a page is protected. A page of zeros, for example, may have an
  * empty PTE, and some calls skip empty PTEs. So a {@link Page} has a set of possible <em>values</em>, each with a
@@ -32,11 +33,10 @@ final class WriteProtection {
      * differ in whether an empty PTE counts as a written page.
      */
     static final Rule SCAN = new Rule(
-                    /* precondition= */ REGISTERED,
-                    /* specificationCovers= */ Rule.ALWAYS,
-                    /* judge= */ WriteProtection::judgeScan,
-                    /* effect= */ Rule.changingEachPage(page -> setUnlessPteIsEmpty(page, /* protect= */ true)))
-            .withPrecondition((memory, call) -> isAsync(memory));
+            /* precondition= */ REGISTERED.and((memory, call) -> isAsync(memory)),
+            /* specificationCovers= */ Rule.ALWAYS,
+            /* judge= */ WriteProtection::judgeScan,
+            /* effect= */ Rule.changingEachPage(page -> withProtectionSkippingEmptyPte(page, /* protect= */ true)));
 
     /**
      * Counts the pages that have the uffd-wp bit in pagemap. Where the specification does not know whether a page is
@@ -58,7 +58,9 @@ final class WriteProtection {
         boolean protect = call.has(Arg.WP);
         return memory.withEachPageChanged(
                 call.range(),
-                page -> skipsEmptyPte(memory, page) ? setUnlessPteIsEmpty(page, protect) : set(page, protect));
+                page -> skipsEmptyPte(memory, page)
+                        ? withProtectionSkippingEmptyPte(page, protect)
+                        : withProtection(page, protect));
     }
 
     /**
@@ -70,17 +72,23 @@ final class WriteProtection {
     }
 
     /** The page with its protection set or cleared. */
-    private static Page set(Page page, boolean protect) {
+    private static Page withProtection(Page page, boolean protect) {
         return page.withAlternatives(page.valuesAfterPossibleReclaim())
                 .map(value -> value.withWriteProtection(protect));
     }
 
-    /** Like {@link #set}, but a page whose PTE may be empty may also stay empty and unprotected. */
-    private static Page setUnlessPteIsEmpty(Page page, boolean protect) {
-        Page changed = set(page, protect);
-        boolean mayBeEmpty = Sets.any(
-                page.valuesAfterPossibleReclaim(), value -> !value.writeProtected() && value.hasNoPrivateData());
-        return mayBeEmpty ? changed.withAlternatives(Set.of(PageValue.fresh(page.vma()))) : changed;
+    /** The page after a call that skips empty PTEs. If its PTE may be empty, it may or may not have been changed. */
+    private static Page withProtectionSkippingEmptyPte(Page page, boolean protect) {
+        Page changed = withProtection(page, protect);
+        if (!Sets.any(page.valuesAfterPossibleReclaim(), WriteProtection::mayHaveEmptyPte)) {
+            return changed;
+        }
+        PageValue stillEmpty = PageValue.fresh(page.vma());
+        return changed.withAlternatives(Set.of(stillEmpty));
+    }
+
+    private static boolean mayHaveEmptyPte(PageValue value) {
+        return !value.writeProtected() && value.hasNoPrivateData();
     }
 
     // ---- SCAN
@@ -94,6 +102,7 @@ final class WriteProtection {
                 .mapToObj(i -> memory.firstPageOf(call.range().page(i)).valuesAfterPossibleReclaim())
                 .filter(WriteProtection::wasCertainlyWritten)
                 .count();
+        // After an injected failure, for example, the scan need not find every page.
         long leastResult = seen.mayFail() ? 0 : written;
         if (seen.result() < leastResult) {
             throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), written);
@@ -118,15 +127,20 @@ final class WriteProtection {
         long min = call.len() - mayBeUnprotected;
         long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
         long found = seen.result();
-        boolean leavesPagesUndecided = min < found && found < max;
-        if (seen.mayFail() || leavesPagesUndecided) {
+        if (seen.mayFail()) {
+            // Under a memory limit, for example, the count proves nothing.
             return memory;
         }
-        if (found != min && found != max) {
-            throw wrongCount(found, min, max);
+        if (found == max) {
+            return memory.withEachPageChanged(call.range(), page -> decide(page, /* isProtected= */ true));
         }
-        boolean undecidedAreProtected = found == max;
-        return memory.withEachPageChanged(call.range(), page -> decide(page, undecidedAreProtected));
+        if (found == min) {
+            return memory.withEachPageChanged(call.range(), page -> decide(page, /* isProtected= */ false));
+        }
+        if (min < found && found < max) {
+            return memory;
+        }
+        throw wrongCount(found, min, max);
     }
 
     /** Settles whether an undecided page is protected. A page that is known to be in the other state stays as it is. */
@@ -155,8 +169,8 @@ final class WriteProtection {
     // ---- What the protection means for other calls, which write to a page.
 
     /**
-     * The values of a page with which a write can succeed. In asynchronous mode these are all values, and they lose
-     * their protection. Otherwise they are only the unprotected values.
+     * The values that a page may have, given that a write to it gets through. Normally the page cannot have been
+     * protected then. In asynchronous mode it may have been, but the write fault ends the protection.
      */
     static Set<PageValue> valuesAllowingWrite(Memory memory, Page page) {
         return isAsync(memory)

@@ -56,7 +56,7 @@ public record CallRow(
         ALWAYS,
         /** At most one random program in eight may draw the call. */
         RARE,
-        /** The call takes long. The search for bugs seldom chooses it, and the shrinker drops it first. */
+        /** The call takes long. The search through folio states seldom chooses it, and the shrinker drops it first. */
         SLOW,
         /** The call is so common that a failure's signature does not mention it. */
         ORDINARY,
@@ -76,7 +76,7 @@ public record CallRow(
         NO_INJECTION,
         /**
          * The call's effect does not show in the state of any page. To tell the states before and after it apart, the
-         * search for bugs records that the call was made.
+         * search through folio states records that the call was made.
          */
         UNOBSERVABLE,
         /**
@@ -103,11 +103,11 @@ public record CallRow(
         HANDLER,
         /** Write protection with userfaultfd is asynchronous. */
         ASYNC,
-        /** The hugetlb pool is too small, or has only surplus pages. */
+        /** The program has the setting {@code pool=}: its hugetlb pool is too small, or has only surplus pages. */
         POOL,
         /** The program's file is on a disk, rather than a memfd. */
         DISK,
-        /** The program's zram has a backing device. */
+        /** The program swaps to a zram that has a backing device ({@code swap=zram-backed}). */
         BACKED,
         LARGE_FOLIOS,
         /** The program's folios have the size of a PMD. */
@@ -117,16 +117,16 @@ public record CallRow(
         /** The program stores few different values, so that KSM can merge. */
         FEW_VALUES,
 
-        /** The program's processes have KVM guests. {@link #of} never returns this condition: its caller adds it. */
+        /** The program's processes have KVM guests. */
         GUEST,
         /** The program has a mapping of 4 GiB, which owns whole page tables. */
         WIDE;
 
         /**
-         * Returns the conditions that hold in a program. {@code setup} is the program's first line, which holds its
-         * settings. The three booleans say whether {@link #FILES}, {@link #FEW_VALUES} and {@link #WIDE} hold.
+         * Returns a new set of the conditions that follow from {@code setup}, the program's first line, which holds its
+         * settings. The caller adds those that depend on the rest of the program, such as {@link #FILES}.
          */
-        public static Set<Condition> of(Call setup, int pmdOrder, boolean files, boolean fewValues, boolean wide) {
+        public static Set<Condition> ofSetup(Call setup, int pmdOrder) {
             Set<Condition> conditions = EnumSet.noneOf(Condition.class);
             for (Condition condition : values()) {
                 boolean holds = switch (condition) {
@@ -140,10 +140,7 @@ public record CallRow(
                     case BACKED -> setup.is(Arg.SWAP, "zram-backed");
                     case LARGE_FOLIOS -> setup.has(Arg.ORDER);
                     case PMD -> setup.get(Arg.ORDER) == pmdOrder;
-                    case FILES -> files;
-                    case FEW_VALUES -> fewValues;
-                    case WIDE -> wide;
-                    case GUEST -> false;
+                    case FILES, FEW_VALUES, GUEST, WIDE -> false;
                 };
                 if (holds) {
                     conditions.add(condition);

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code needs}: a kernel {@link Feature}, such as userfaultfd, without which the call cannot be made;
- *   <li>{@code probe}: a feature without which the call can still be made, but may do nothing;
- *   <li>{@code builds}: a {@link Builder}, which says how to apply the call to a folio;
+ *   <li>{@code probe}: a feature that is only detected. The call is made even without it, but may then do nothing;
+ *   <li>{@code builds}: a way in which the call changes a folio's state: see {@link Builder};
  *   <li>{@code after}: the calls that must come first, so that this call succeeds.
  * </ul>
  *
@@ -36,7 +36,7 @@ public final class CallTable {
     private final List<CallRow> rows = new ArrayList<>();
     private final List<Feature> features = new ArrayList<>(Feature.NEEDED_BY_ARGUMENTS);
     private final Map<String, Set<CallType>> callsByFeature = new HashMap<>();
-    private final List<Builder> builders = new ArrayList<>();
+    private final List<Builder> stateChangingCalls = new ArrayList<>();
     private final Map<CallType, Program> preconditions = new EnumMap<>(CallType.class);
 
     /** The part of a folio that a call is applied to. {@code HEAD}, {@code MIDDLE} and {@code TAIL} are one page. */
@@ -47,15 +47,15 @@ public final class CallTable {
         TAIL,
         /** The folio without its first and last quarter. */
         INNER,
-        /** A range of the folio's size, right after the addresses at which the folio was first mapped. */
+        /** The range that follows the folio's first address range. For a folio mapped at pages 0 to 3, pages 4 to 7. */
         NEXT,
-        /** The call keeps the pages that its own arguments name. */
+        /** No part is chosen: the call's own arguments give its addresses. */
         GIVEN
     }
 
     /**
-     * A call that the search for bugs uses to bring a folio into a new state. For example, the line
-     * {@code builds whole prot=ro} below {@code mprotect} makes the whole folio read-only. The search fills in the
+     * A call that brings a folio into a new state. pagetwin searches for bugs by chaining such calls. For example, the
+     * line {@code builds whole prot=ro} below {@code mprotect} makes the whole folio read-only. The search fills in the
      * call's process and addresses.
      */
     public record Builder(Call call, Part part) {}
@@ -100,8 +100,8 @@ public final class CallTable {
         String rest = line.strip().substring(keyword.length()).strip();
         switch (keyword) {
             case "needs" -> addNeed(type, columns(rest));
-            case "probe" -> addFeature(columns(rest));
-            case "builds" -> addBuilder(type, rest);
+            case "probe" -> addFeatureIfDefinedHere(columns(rest));
+            case "builds" -> addStateChangingCall(type, rest);
             case "after" -> {
                 // Every program begins with a "setup" line, which holds its settings. The file may omit that line.
                 String program = rest.startsWith("setup") ? rest : "setup; " + rest;
@@ -113,7 +113,7 @@ public final class CallTable {
     }
 
     private void addNeed(CallType type, List<String> columns) {
-        addFeature(columns);
+        addFeatureIfDefinedHere(columns);
         callsByFeature
                 .computeIfAbsent(columns.get(0), feature -> new HashSet<>())
                 .add(type);
@@ -123,18 +123,21 @@ public final class CallTable {
      * Defines a feature from up to three columns: its name, the program that detects it, and a vmstat counter that this
      * program must raise. A line with only a name refers to a feature that is defined elsewhere, and adds nothing.
      */
-    private void addFeature(List<String> columns) {
-        if (columns.size() > 1) {
-            String counter = columns.size() > 2 ? columns.get(2) : "";
-            // The predicate tells which argument values need the feature. Here the need depends on no argument.
-            features.add(new Feature(columns.get(0), columns.get(1), counter, /* needed= */ use -> false));
+    private void addFeatureIfDefinedHere(List<String> columns) {
+        boolean hasOnlyName = columns.size() <= 1;
+        if (hasOnlyName) {
+            return;
         }
+        String name = columns.get(0);
+        String probe = columns.get(1);
+        String counter = columns.size() > 2 ? columns.get(2) : "";
+        features.add(Feature.independentOfArguments(name, probe, counter));
     }
 
-    private void addBuilder(CallType type, String text) {
+    private void addStateChangingCall(CallType type, String text) {
         String part = firstWord(text);
         Call call = Call.parse(type.text() + text.substring(part.length()));
-        builders.add(new Builder(call, Part.valueOf(part.toUpperCase(Locale.ROOT))));
+        stateChangingCalls.add(new Builder(call, Part.valueOf(part.toUpperCase(Locale.ROOT))));
     }
 
     private static String firstWord(String text) {
@@ -155,7 +158,7 @@ public final class CallTable {
     }
 
     public static List<Builder> builders() {
-        return List.copyOf(TABLE.builders);
+        return List.copyOf(TABLE.stateChangingCalls);
     }
 
     /**

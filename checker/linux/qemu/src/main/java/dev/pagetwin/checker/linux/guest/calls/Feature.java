@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param needed tells whether the arguments of a call need the feature
  */
 public record Feature(String text, String probe, String counter, Predicate<Use> needed) implements Comparable<Feature> {
+    // swap=one-slot is a zram with a single slot, and swap=tiny is a loop device that is soon full.
     public static final Feature ZRAM =
             of("swap on zram", "setup swap=zram; mmap", whenOneOf(Arg.SWAP, "zram", "one-slot"));
     public static final Feature BRD = of("swap on brd", "setup swap=brd; mmap", whenOneOf(Arg.SWAP, "brd"));
@@ -119,20 +120,26 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
 
     /** A call that may need a feature, together with the setup of its program and the kernel's PMD order. */
     record Use(Call setup, Call call, int pmdOrder) {
-        /** Whether the argument {@code order} of the call asks for a large folio that is smaller than a PMD. */
-        boolean belowPmd(Arg order) {
-            return call.has(order) && call.get(order) < pmdOrder;
+        /** Whether this argument of the call asks for a large folio that is smaller than a PMD. */
+        boolean belowPmd(Arg orderArgument) {
+            return call.has(orderArgument) && call.get(orderArgument) < pmdOrder;
         }
 
-        boolean atLeastPmd(Arg order) {
-            return call.get(order) >= pmdOrder;
+        boolean atLeastPmd(Arg orderArgument) {
+            return call.get(orderArgument) >= pmdOrder;
         }
     }
 
     public Feature {
+        // Every program needs a setup. So "no probe" becomes a program that has nothing but its setup.
         if (!probe.startsWith("setup")) {
             probe = "setup; " + probe;
         }
+    }
+
+    /** A feature that no argument value needs. {@link CallTable} knows which types of call need it. */
+    static Feature independentOfArguments(String name, String probe, String counter) {
+        return new Feature(name, probe, counter, use -> false);
     }
 
     private static Feature of(String text, String probe, Predicate<Use> needed) {

@@ -40,7 +40,7 @@ final class BehaviourReader {
 
     private final List<PageState> pages = new ArrayList<>();
 
-    /** Adds to {@link #values}. */
+    /** Parses files such as smaps, and puts what it finds into {@link #values}. */
     private final ObservedFiles files;
 
     /** @param startCounters the kernel's counters before the tested call */
@@ -69,8 +69,8 @@ final class BehaviourReader {
                 PageState.of(program, trace, number).forEach(this::addPage);
                 files.add(trace.observedText(number), "of " + processName(call.mm()));
             } else if (number == testedCall) {
-                addResult(call, completion.seen(), /* where= */ "");
-                addAccesses(call, completion.seen(), /* suffix= */ "");
+                addResult(call, completion.seen(), /* label= */ "");
+                addAccesses(call, completion.seen(), /* when= */ "");
             } else {
                 // The later calls read the pages back once they have been swapped out.
                 addResult(call, completion.seen(), "(" + call + ") after swap-out");
@@ -86,17 +86,18 @@ final class BehaviourReader {
                 .forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
-    private void addResult(Call call, Observation seen, String where) {
+    /** Adds a call's return value. {@code label} tells it from the results of other calls of the same type. */
+    private void addResult(Call call, Observation seen, String label) {
         String result = seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result());
-        values.put(new Observable(Category.RESULT, RESULT_PREFIX + call.type().text(), where), result);
+        values.put(new Observable(Category.RESULT, RESULT_PREFIX + call.type().text(), label), result);
     }
 
-    /** Adds what a call has seen in each of its pages, as in "load of page 3 in A", followed by {@code suffix}. */
-    private void addAccesses(Call call, Observation seen, String suffix) {
+    /** Adds what a call has seen in each of its pages, as in "load of page 3 in A", followed by {@code when}. */
+    private void addAccesses(Call call, Observation seen, String when) {
+        // A call names its first page either by address (va) or by file offset (off), and the other one is 0.
+        int firstPage = call.va() + call.get(Arg.OFF);
         for (int i = 0; i < seen.pages().size(); i++) {
-            // A call names its first page either by address (va) or by file offset (off), and the other one is 0.
-            int page = call.va() + call.get(Arg.OFF) + i;
-            String where = "of page " + page + " in " + processName(call.mm()) + suffix;
+            String where = "of page " + (firstPage + i) + " in " + processName(call.mm()) + when;
             values.put(
                     new Observable(Category.DATA, call.type().text(), where),
                     describeAccess(call, seen.pages().get(i)));

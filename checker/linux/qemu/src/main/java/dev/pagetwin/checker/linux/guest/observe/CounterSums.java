@@ -32,17 +32,20 @@ final class CounterSums {
     /** The file with the number of pages that the RAM disk (brd) holds. */
     static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
 
-    /** The prefix that names the fall of a counter, unless {@link #NAMED_FALLS} has a better name. */
+    /** The prefix for a leak that makes a counter decrease, as in "decrements of swap slots". */
     static final String DECREMENTS = "decrements of ";
 
     private static final String COMMITTED = "committed memory";
     private static final String RESERVATIONS = "hugetlb reservations";
 
-    /** Maps the names of some counters to the kernel's own term for their fall. */
+    /** For these counters, a decrease is named with the kernel's own term, rather than with {@link #DECREMENTS}. */
     static final Map<String, String> NAMED_FALLS =
             Map.of(COMMITTED, "uncharges of " + COMMITTED, RESERVATIONS, "releases of " + RESERVATIONS);
 
-    /** The keys in meminfo and vmstat that exist only in some kernel configurations. */
+    /**
+     * The keys in meminfo and vmstat that exist only in some kernel configurations. A key includes its delimiter: a
+     * colon in meminfo, and a space in vmstat.
+     */
     static final Set<String> OPTIONAL_KEYS =
             Set.of("Hugetlb:", "HardwareCorrupted:", "nr_zspages ", "pgalloc_dma ", "pgalloc_dma32 ");
 
@@ -89,7 +92,7 @@ final class CounterSums {
                 balanced("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
                 balanced("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
                 pagesOfNodes(),
-                cached("page tables", vmstat("page_table_pages"), minusKernelTables(/* factor= */ 1)),
+                cached("page tables", vmstat("page_table_pages"), minusKernelTables(/* unitsPerTable= */ 1)),
                 balanced(
                         "pins",
                         vmstat("foll_pin_acquired"),
@@ -107,14 +110,17 @@ final class CounterSums {
         return List.of(
                 balanced(
                         "hugetlb pages",
-                        hugetlbPool(contpteKb, "nr"),
-                        hugetlbPool(contpteKb, "free").negated(),
-                        hugetlbPool(pmdKb, "nr"),
-                        hugetlbPool(pmdKb, "free").negated()),
-                balanced(RESERVATIONS, hugetlbPool(contpteKb, "resv"), hugetlbPool(pmdKb, "resv")),
+                        hugetlbPool(contpteKb, "nr_hugepages"),
+                        hugetlbPool(contpteKb, "free_hugepages").negated(),
+                        hugetlbPool(pmdKb, "nr_hugepages"),
+                        hugetlbPool(pmdKb, "free_hugepages").negated()),
+                balanced(RESERVATIONS, hugetlbPool(contpteKb, "resv_hugepages"), hugetlbPool(pmdKb, "resv_hugepages")),
                 balanced("bytes of hugetlb charged to the cgroup", hugetlbCharge(contpteKb, "current", "")),
                 balanced("bytes of hugetlb charged to node 0", hugetlbCharge(contpteKb, "numa_stat", "N0=")),
-                balanced("surplus hugetlb pages", hugetlbPool(contpteKb, "surplus"), hugetlbPool(pmdKb, "surplus")));
+                balanced(
+                        "surplus hugetlb pages",
+                        hugetlbPool(contpteKb, "surplus_hugepages"),
+                        hugetlbPool(pmdKb, "surplus_hugepages")));
     }
 
     /**
@@ -154,15 +160,15 @@ final class CounterSums {
     }
 
     /**
-     * A term that subtracts the number of the kernel's own page tables, times {@code factor}. pagetwin's QEMU plugin
-     * counts these tables.
+     * A term that subtracts the kernel's own page tables, which pagetwin's QEMU plugin counts. {@code unitsPerTable} is
+     * 1 for a sum in pages, and the size of a page in kB for a sum in kB.
      *
      * <p>They must be subtracted because they grow on a correct kernel: the stack of each new thread takes fresh
      * vmalloc space until the next purge, and the page tables for that space are never freed. Newer kernels include
      * them in the counter of page tables. Older kernels do not count them anywhere.
      */
-    private static Term minusKernelTables(int factor) {
-        return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
+    private static Term minusKernelTables(int unitsPerTable) {
+        return new Term(-unitsPerTable, Protocol.KERNEL_PAGE_TABLES, "");
     }
 
     private static LeakCounter balanced(String quantity, Term... terms) {
@@ -195,7 +201,7 @@ final class CounterSums {
     }
 
     /** A counter of the hugetlb pool with pages of this size. */
-    private static Term hugetlbPool(int kilobytes, String counter) {
-        return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + kilobytes + "kB/" + counter + "_hugepages", "");
+    private static Term hugetlbPool(int kilobytes, String file) {
+        return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + kilobytes + "kB/" + file, "");
     }
 }

@@ -15,15 +15,20 @@ import java.util.Optional;
  *     drift always makes the sum grow
  */
 public record LeakCounter(String quantity, Type type, Direction direction, List<Term> terms) {
-    /** Holds 1 if the slab caches have red zones. These disable the per-CPU caches, which makes object counts exact. */
+    /**
+     * A file that holds 1 if the slab caches have red zones. Red zones disable the per-CPU caches, which makes object
+     * counts exact.
+     */
     public static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
 
-    /** Saved tags take four bits for each granule of 16 bytes. */
-    private static final int BYTES_PER_TAG_BYTE = 32;
+    private static final int GRANULE_BYTES = 16;
+
+    /** A tag has four bits. */
+    private static final int TAGS_PER_BYTE = 2;
 
     /**
-     * How a counter of a correct kernel behaves when a program is repeated. Whatever the type, a negative counter that
-     * keeps falling is a bug.
+     * How a counter of a correct kernel behaves when a program is repeated. Even a counter that may fall must not go
+     * below 0, unless it is a sum of several terms.
      */
     public enum Type {
         /** The counter returns to its old value. */
@@ -42,7 +47,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         }
 
         boolean mayKeepFalling() {
-            return this != BALANCED && this != GROWING;
+            return this == CACHED || this == SLAB || this == UNCONSTRAINED;
         }
     }
 
@@ -85,12 +90,11 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return Optional.ofNullable(CounterNames.find(name, CounterCatalog.of(pageSize)));
     }
 
-    /** Whether the leak counter with this name may drift for a few runs on a correct kernel. */
+    /** {@link #needsRepetition} for the leak counter with this name. An unknown counter is assumed to need it. */
     public static boolean mayDriftForAFewRuns(String name) {
         // Any page size will do: it affects the paths of a counter's files, but not the counter's type.
-        return named(name, CounterCatalog.SMALLEST_PAGE_SIZE)
-                .map(LeakCounter::needsRepetition)
-                .orElse(true);
+        Optional<LeakCounter> counter = named(name, CounterCatalog.SMALLEST_PAGE_SIZE);
+        return counter.isEmpty() || counter.get().needsRepetition();
     }
 
     /** The name under which a drift is reported, such as {@code swap slots} or {@code decrements of swap slots}. */
@@ -106,14 +110,18 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Whether the report shows this counter by preference. One leak moves many counters of the kernel, and the others
-     * are shown only if no primary counter has drifted. The primary counters are the rises of the {@link CounterSums},
-     * such as "swap slots", and the falls that have a name of their own, such as "releases of hugetlb reservations".
+     * Whether this counter names a leak well. One leak moves many counters: "swap slots" says what was leaked, while a
+     * single line of vmstat is only a symptom. So a report shows other counters only if no primary one has drifted.
      */
     public boolean isPrimary() {
-        if (direction == Direction.DOWN) {
-            return CounterSums.NAMED_FALLS.containsKey(quantity);
-        }
+        return switch (direction) {
+            case UP -> isDefinedInCounterSums();
+            // Only the decreases with a name of their own, such as "releases of hugetlb reservations".
+            case DOWN -> CounterSums.NAMED_FALLS.containsKey(quantity);
+        };
+    }
+
+    private boolean isDefinedInCounterSums() {
         return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).sums().stream()
                 .anyMatch(sum -> sum.quantity().equals(quantity));
     }
@@ -123,7 +131,8 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
      * counters, because they also move when the kernel starts a thread or fills a cache.
      */
     public boolean needsRepetition() {
-        return type != Type.BALANCED || !isPrimary();
+        boolean oneChangeProvesLeak = type == Type.BALANCED && isPrimary();
+        return !oneChangeProvesLeak;
     }
 
     /** Whether this counts the objects of a slab cache, which requires {@code CONFIG_SLUB_DEBUG}. */
@@ -153,7 +162,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
 
     /** The counter of the kmalloc cache from which the kernel allocates the saved MTE tags of a swapped-out page. */
     private static LeakCounter ofSavedTags(int pageSize) {
-        int bytes = pageSize / BYTES_PER_TAG_BYTE;
+        int bytes = pageSize / GRANULE_BYTES / TAGS_PER_BYTE;
         return CounterCatalog.slab("kmalloc-" + (bytes < 1024 ? Integer.toString(bytes) : bytes / 1024 + "k"));
     }
 }

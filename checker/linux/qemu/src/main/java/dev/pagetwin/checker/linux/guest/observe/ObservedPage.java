@@ -15,16 +15,16 @@ import java.util.Map;
  * <em>facts</em>: named values such as {@code present=yes} or {@code mapcount=2}, which a test can make assertions
  * about.
  *
- * <p>Pagemap gives a frame number only if a PTE maps the frame. A page that is not mapped may still have a frame in the
- * swap cache or the page cache. The flags of such a frame cannot be read, so they are reported as unknown, never as
- * false.
+ * <p>A fact can have two special values. {@link RunOutcome#NOTHING} says that there is no such thing: a page without a
+ * frame has no NUMA node. {@link RunOutcome#UNKNOWN} says that it cannot be read. For example, pagemap shows a frame
+ * only if a PTE maps it, so the flags of an unmapped frame in the swap cache are unknown.
  *
  * @param program the program's calls, up to and including the {@code observe}
  * @param state the page's bits from its PTE, pagemap and kpageflags. {@code state.has("present")} says that a PTE maps
  *     a frame, and {@code state.has("resident")} that mincore(2) finds the page in memory
  * @param descriptor the raw value of the page's PTE, or of its PMD mapping
  * @param frameOrSwapEntry as pagemap encodes it
- * @param order the order of the page's folio; negative if the kernel lacks the files pagemap and kpageflags
+ * @param order the order of the page's folio, unless the kernel {@link #lacksPagemap}
  */
 public record ObservedPage(Program program, PageState state, long descriptor, long frameOrSwapEntry, long order) {
     private static final int SWAP_TYPE_MASK = 0x1f;
@@ -37,25 +37,24 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
 
     /** The pages that the call with this number, counted from 1, has reported. No page is listed twice. */
     public static List<ObservedPage> of(Program program, Trace trace, int number) {
-        long[] descriptors = trace.pageTables(number);
-        long[] words = trace.pageStates(number);
-        if (descriptors == null || words == null) {
+        long[] descriptorByBasePage = trace.pageTables(number);
+        long[] encodedStates = trace.pageStates(number);
+        if (descriptorByBasePage == null || encodedStates == null) {
             return List.of();
         }
         List<PageState> states = PageState.of(program, trace, number);
         Program soFar = program.firstCalls(number);
-        Map<Integer, ObservedPage> pages = new LinkedHashMap<>();
+        // A program on hugetlb numbers its pages in huge pages. In other programs this order is 0.
+        int hugetlbOrder = program.setup().get(Arg.HUGETLB);
+        Map<Integer, ObservedPage> firstReportByPage = new LinkedHashMap<>();
         for (int i = 0; i < states.size(); i++) {
             PageState state = states.get(i);
-            // A program on hugetlb counts in huge pages, whose order is its setting HUGETLB (otherwise 0). The trace
-            // has one descriptor for each base page.
-            int firstBasePage = state.page() << program.setup().get(Arg.HUGETLB);
-            RawPageState raw = RawPageState.nth(words, i);
-            pages.putIfAbsent(
-                    state.page(),
-                    new ObservedPage(soFar, state, descriptors[firstBasePage], raw.frameOrSwapEntry(), raw.order()));
+            long descriptor = descriptorByBasePage[state.page() << hugetlbOrder];
+            RawPageState raw = RawPageState.nth(encodedStates, i);
+            firstReportByPage.putIfAbsent(
+                    state.page(), new ObservedPage(soFar, state, descriptor, raw.frameOrSwapEntry(), raw.order()));
         }
-        return List.copyOf(pages.values());
+        return List.copyOf(firstReportByPage.values());
     }
 
     /** Returns a call of the given type, made by this page's process on just this page. */
@@ -96,10 +95,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return facts;
     }
 
-    /**
-     * The facts of the page's frame. If {@code hasFrame} is false, the node and the order have the placeholder
-     * {@link RunOutcome#NOTHING}, which says that there is no value.
-     */
+    /** The facts of the page's frame. Without a frame, there is no node and no order. */
     public Map<String, String> frameFacts(boolean hasFrame) {
         Map<String, String> facts = state.flagFacts();
         facts.put("mapcount", Long.toString(state.mapcount()));
@@ -125,19 +121,23 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return state.has("zero") || state.has("special") ? RunOutcome.NOTHING : RunOutcome.UNKNOWN;
     }
 
-    /** Whether the kernel lacks the files pagemap and kpageflags. */
+    /** Whether the kernel lacks the files pagemap and kpageflags. The guest signals that with a negative order. */
     private boolean lacksPagemap() {
         return order < 0;
     }
 
-    /**
-     * Whether the page is not mapped, but may have a frame in the swap cache or the page cache. mincore(2) finds such a
-     * frame only if it is up to date. So two more cases count: a frame that is still being read from swap, and a frame
-     * of the file, which fallocate(2) may have left uninitialised.
-     */
+    /** Whether the page is not mapped, but may have a frame in the swap cache or the page cache. */
     public boolean mayHaveUnmappedFrame() {
-        boolean mayBeUnderRead = hasSwapEntry() && EarlierCalls.mayBeReadingSwap(program);
-        return !state.has("present") && (state.has("resident") || mayBeUnderRead || mayBeOnlyInFile());
+        if (state.has("present")) {
+            return false;
+        }
+        if (state.has("resident")) {
+            return true;
+        }
+        // mincore(2) has found no frame, but it overlooks frames whose data is not yet valid. Such a frame is either
+        // still being read from swap, or belongs to the file and was left uninitialised by fallocate(2).
+        boolean swapReadMayBeRunning = hasSwapEntry() && EarlierCalls.mayBeReadingSwap(program);
+        return swapReadMayBeRunning || mayBeOnlyInFile();
     }
 
     /** Whether the PTE refers to a swap slot. */
@@ -150,9 +150,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
      * page's data in a frame or a swap slot.
      */
     public boolean mayBeOnlyInFile() {
-        // mincore(2) returns an error for an address without a VMA.
-        boolean hasVma = state.resident() >= 0;
-        if (state.has("present") || hasSwapEntry() || !hasVma) {
+        if (state.has("present") || hasSwapEntry() || !state.hasVma()) {
             return false;
         }
         return EarlierCalls.mayHaveMappedFileAt(program, state.page());

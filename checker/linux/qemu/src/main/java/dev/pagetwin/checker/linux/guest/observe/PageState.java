@@ -38,15 +38,15 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             NamedBits.parse("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
 
     /** The bits of kpageflags that do not change merely because a page ages in the LRU lists. */
-    private static final String AGE_INDEPENDENT_BITS =
+    private static final String AGE_INDEPENDENT_TEXT =
             "locked=0 dirty=4 writeback=8 anon=12 swapcache=13 swapbacked=14 head=15"
                     + " tail=16 huge=17 unevictable=18 hwpoison=19 ksm=21 thp=22 zero=24 mlocked=33 mte-tagged=41";
 
-    private static final NamedBits AGE_INDEPENDENT_FLAGS = NamedBits.parse(AGE_INDEPENDENT_BITS);
+    private static final NamedBits AGE_INDEPENDENT_FLAGS = NamedBits.parse(AGE_INDEPENDENT_TEXT);
 
     /** All bits of kpageflags that are kept. */
     static final NamedBits FLAGS =
-            NamedBits.parse(AGE_INDEPENDENT_BITS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
+            NamedBits.parse(AGE_INDEPENDENT_TEXT + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
 
     /** The flags that are set only while I/O is in flight. */
     private static final Set<String> IO_FLAGS = Set.of("locked", "writeback");
@@ -77,6 +77,11 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         };
     }
 
+    /** Whether the page lies in a VMA. Otherwise mincore(2) has returned an error. */
+    boolean hasVma() {
+        return resident >= 0;
+    }
+
     private boolean hasBit(String name) {
         if (!PTE.defines(name) && !PAGEMAP.defines(name) && !FLAGS.defines(name)) {
             throw new IllegalArgumentException("found " + name + ", expected a bit such as young");
@@ -94,12 +99,10 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
 
     // ---- The state as facts that a test can assert, such as young=yes. ObservedPage puts the three parts together.
 
-    /**
-     * Returns the bits of the page's PTE as facts. For a {@code PROT_NONE} page, {@link #pte} says only "not present".
-     * The bits are then taken from {@code descriptor}, the raw page table entry.
-     */
+    /** Returns the bits of the page's PTE as facts. {@code descriptor} is the raw page table entry. */
     Map<String, String> pteFacts(long descriptor) {
-        // The hardware PTE is invalid, although pagemap says that the page is present.
+        // A PROT_NONE page is present for pagemap, but its PTE is invalid for the hardware. Linux keeps the other bits
+        // in that PTE. They are missing from our summary of an invalid PTE, so they are taken from the raw entry.
         boolean isProtNone = pte == PteSummary.NON_PRESENT && has("present");
         return PTE.facts(isProtNone ? PteSummary.ofProtNone(descriptor) : pte);
     }
@@ -108,7 +111,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return PAGEMAP.facts(pagemap);
     }
 
-    /** The {@link #AGE_INDEPENDENT_BITS} of the page's frame as facts. */
+    /** The {@link #AGE_INDEPENDENT_FLAGS} of the page's frame as facts. */
     Map<String, String> flagFacts() {
         Map<String, String> facts = AGE_INDEPENDENT_FLAGS.facts(flags);
         // The ksm flag is unreliable: Linux 6.12 reports it for every anonymous page.
@@ -119,19 +122,19 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     // ---- The state as text, to compare a patched kernel with an unpatched one, and for reports.
 
     /**
-     * Returns the facts of this page as lines, such as {@code PTE write yes}. Of the page flags, only those
-     * that depend neither on LRU ageing nor on I/O are included.
+     * Describes this page in lines, such as {@code PTE write yes}. Of the page flags, only those that depend neither on
+     * LRU ageing nor on I/O are included.
      */
     Set<String> comparableFacts() {
-        Set<String> facts = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
-        PTE.facts(pte).forEach((name, value) -> facts.add("PTE " + name + " " + value));
-        PAGEMAP.facts(pagemap).forEach((name, value) -> facts.add("pagemap " + name + " " + value));
+        Set<String> lines = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
+        PTE.facts(pte).forEach((name, value) -> lines.add("PTE " + name + " " + value));
+        PAGEMAP.facts(pagemap).forEach((name, value) -> lines.add("pagemap " + name + " " + value));
         AGE_INDEPENDENT_FLAGS.facts(flags).forEach((name, value) -> {
             if (!IO_FLAGS.contains(name)) {
-                facts.add("folio " + name + " " + value);
+                lines.add("folio " + name + " " + value);
             }
         });
-        return facts;
+        return lines;
     }
 
     /** Each component as text, by the name of the file or system call that it was read from. */
@@ -151,7 +154,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     public String toString() {
         return Arg.MM.text(mm) + page + ": "
                 + Stream.of(PTE.text(pte), PAGEMAP.text(pagemap), FLAGS.text(flags))
-                        .distinct()
+                        .distinct() // "empty" is printed only once
                         .collect(Collectors.joining(", "));
     }
 }

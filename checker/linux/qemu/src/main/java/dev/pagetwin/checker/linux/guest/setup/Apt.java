@@ -19,6 +19,8 @@ import java.util.stream.Stream;
  * prints.
  */
 final class Apt {
+    private static final Comparator<Boolean> TRUE_FIRST = Comparator.reverseOrder();
+
     private final Path directory;
     private final Suite suite;
     private final AptCommands commands;
@@ -73,7 +75,8 @@ final class Apt {
     Fetched fetchWithDependencies(List<String> names, Path target, FilePicker picker) {
         List<PackageVersion> wanted = new ArrayList<>(withDependencies(names));
         // Messages name the first package of the list, so the first requested package is moved to the front.
-        wanted.sort(Comparator.comparingInt(candidate -> candidate.name().equals(names.get(0)) ? 0 : 1));
+        String mainName = names.get(0);
+        wanted.sort(Comparator.comparing(candidate -> candidate.name().equals(mainName), TRUE_FIRST));
         return fetchExactly(wanted, target, picker);
     }
 

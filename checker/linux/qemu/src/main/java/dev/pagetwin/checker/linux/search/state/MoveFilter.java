@@ -63,12 +63,14 @@ record MoveFilter(
         Mapping mapping = Mapping.of(kernel, start.values());
         // Some calls have a weight above 0 only if the program is unchecked (the specification does not judge its
         // reads), or stores few different values (so that KSM can merge pages). Assume both, to keep these calls.
-        Set<Condition> conditions = Condition.of(
-                mapping.setup().with(Arg.UNCHECKED, true),
-                kernel.pmdOrder(),
-                Mapping.mapsFile(mapping.mmap()),
-                /* fewValues= */ true,
-                mapping.mmap().has(Arg.WIDE));
+        Set<Condition> conditions = Condition.ofSetup(mapping.setup().with(Arg.UNCHECKED, true), kernel.pmdOrder());
+        conditions.add(Condition.FEW_VALUES);
+        if (Mapping.mapsFile(mapping.mmap())) {
+            conditions.add(Condition.FILES);
+        }
+        if (mapping.mmap().has(Arg.WIDE)) {
+            conditions.add(Condition.WIDE);
+        }
         // In these start states, a KVM guest stores tags.
         if (start.is("guest=tagging")) {
             conditions.add(Condition.GUEST);

@@ -143,7 +143,16 @@ record ProgramShape(
      */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
         // A call's weight can depend on properties of the program, such as whether it uses hugetlb.
-        Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, storesFewValues, wide);
+        Set<Condition> conditions = Condition.ofSetup(setup, kernel.pmdOrder());
+        if (mapsFile) {
+            conditions.add(Condition.FILES);
+        }
+        if (storesFewValues) {
+            conditions.add(Condition.FEW_VALUES);
+        }
+        if (wide) {
+            conditions.add(Condition.WIDE);
+        }
         if (usesGuests) {
             conditions.add(Condition.GUEST);
         }
