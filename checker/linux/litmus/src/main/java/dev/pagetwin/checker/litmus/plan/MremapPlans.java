@@ -22,7 +22,6 @@ import dev.pagetwin.spec.op.vma.Mremap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
-import java.util.function.UnaryOperator;
 
 /**
  * Builds the {@link Plan} of mremap(2), which says which operations of the specification (the model) this call of a
@@ -46,7 +45,7 @@ final class MremapPlans {
     static Plan mremap(Call call, PageRange range) {
         MmId mm = range.mm();
         boolean staysInPlace = call.get(Arg.TO) == call.va();
-        Va to = staysInPlace ? null : Va.of(call.get(Arg.TO));
+        Va to = staysInPlace ? null : Va.of(call.get(Arg.TO)); // without a new address, Mremap resizes in place
         Op begin = new Mremap(mm, range.va(), range.len(), call.destination().len(), to);
         return withState(m -> {
             Rejection rejection = begin.guard(m);
@@ -54,7 +53,7 @@ final class MremapPlans {
                 return switch (rejection) {
                     case MMAP_LOCKED -> WAIT;
                     case NOT_MAPPED -> endCallWith("EFAULT");
-                    case ALREADY_MAPPED -> endCallWith("ENOMEM");
+                    case ALREADY_MAPPED -> endCallWith("ENOMEM"); // another mapping leaves no room to grow in place
                     case OVERLAPS -> mremapInTwoMoves(m, call);
                     default -> unsupported("an mremap that is " + rejection.text());
                 };
@@ -69,28 +68,28 @@ final class MremapPlans {
         Plan afterSuccess = call.has(Arg.DONTUNMAP)
                 ? keepSourceMapped(range, m.mm(mm).vmas().at(range.va()))
                 : DO_NOTHING;
+        // This recursion ends: mremap() builds its steps only when the retry is reached.
         Plan failAndRetry = sequence(failAndMoveBack(mm), mremap(call, range));
-        // Begin the call, zap the old PTEs of the destination and of a truncated tail, and then move the PTEs.
-        return sequence(
-                runOp(begin),
-                VmaPlans.zapRemainingPtes(mm),
-                repeat(runOp(new Mremap.Clear(mm))),
-                movePtes(mm, moveNext -> repeatUnlessFailing(moveNext, afterSuccess, failAndRetry)));
+        Plan zapTailIfShrinkingInPlace = VmaPlans.zapRemainingPtes(mm);
+        Plan zapDestinationAndTailIfMoving = repeat(runOp(new Mremap.Clear(mm)));
+        Plan movePtes = VmaPlans.oneByOneOrInBatches(
+                repeatUnlessFailing(moveNextPte(mm), afterSuccess, failAndRetry),
+                repeatUnlessFailing(moveNextBatchOrPte(mm), afterSuccess, failAndRetry));
+        return sequence(runOp(begin), zapTailIfShrinkingInPlace, zapDestinationAndTailIfMoving, movePtes);
     }
 
-    /** Fails to move the next PTE. From then on, the operations that have moved the PTEs move them back. */
+    /** Fails to move the next PTE. The model then exchanges source and destination, so further moves undo the call. */
     private static Plan failAndMoveBack(MmId mm) {
-        return sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), movePtes(mm, Plans::repeat));
+        Plan moveBack = VmaPlans.oneByOneOrInBatches(repeat(moveNextPte(mm)), repeat(moveNextBatchOrPte(mm)));
+        return sequence(runOp(new Mremap.MovePte(mm, Op.Alloc.FAILS)), moveBack);
     }
 
-    /**
-     * Moves the PTEs one by one as Linux 6.12 does, or in batches as Linux 7.3 does.
-     *
-     * @param loop gets the plan that moves the next PTE or batch, and returns a plan that repeats it
-     */
-    private static Plan movePtes(MmId mm, UnaryOperator<Plan> loop) {
-        Plan moveOnePte = runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
-        return VmaPlans.pteLoop(new Batch.Move(mm), moveOnePte, loop);
+    private static Plan moveNextPte(MmId mm) {
+        return runOp(new Mremap.MovePte(mm, Op.Alloc.OK));
+    }
+
+    private static Plan moveNextBatchOrPte(MmId mm) {
+        return firstThatCanRun(runOp(new Batch.Move(mm)), moveNextPte(mm));
     }
 
     /**

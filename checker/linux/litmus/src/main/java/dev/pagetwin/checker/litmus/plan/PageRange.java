@@ -41,8 +41,8 @@ record PageRange(MmId mm, Va va, int len) {
     }
 
     /**
-     * The range of the private VMA around a page. The model keeps attributes for each page, so a VMA is a run of pages
-     * with equal attributes.
+     * The range of the private VMA around a page. The model keeps a {@link Vma} for each page, and in a private VMA
+     * these are all equal. (In a shared VMA they differ in their file offsets.)
      */
     static PageRange ofVma(Machine m, MmId mm, Va va) {
         IdMap<Va, Vma> vmas = m.mm(mm).vmas();
@@ -130,7 +130,7 @@ record PageRange(MmId mm, Va va, int len) {
         return withState(m -> {
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
             Vma vma = vmas.get(va);
-            // Count the pages in the first VMA. vma.plus(n) is what that VMA's attributes are n pages further on.
+            // Count the pages in the first VMA. If it is shared, its file offset grows with each page: see Vma.plus.
             int size = 1;
             while (vma != null && size < len && Objects.equals(vma.plus(size), vmas.get(va.plus(size)))) {
                 size++;
@@ -153,8 +153,9 @@ record PageRange(MmId mm, Va va, int len) {
             }
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
             boolean startsWithHole = !vmas.has(va);
-            Predicate<Va> isInFirstPart =
-                    page -> startsWithHole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
+            Predicate<Va> isHole = page -> !vmas.has(page);
+            Predicate<Va> acceptsCall = page -> vmas.has(page) && !refuses.test(vmas.at(page));
+            Predicate<Va> isInFirstPart = startsWithHole ? isHole : acceptsCall;
             int size = (int) pages().stream().takeWhile(isInFirstPart).count();
             if (size == 0) {
                 // The very first page is in a VMA that refuses the call.

@@ -42,8 +42,8 @@ final class Plans {
             EnumSet.of(Rejection.MMAP_LOCKED, Rejection.PTE_LOCKED, Rejection.TAGS_LOCKED, Rejection.STORAGE_LOCKED);
 
     /**
-     * The plans without an operation. Each has a single move, whose remaining plan is the same constant. A sequence
-     * goes on to its next part after {@code DO_NOTHING}, but not after the other two.
+     * The plans without an operation. Each has a single move, which names the constant itself as the remaining plan.
+     * That tells a sequence what to do: go on to its next part, wait, or skip all its other parts.
      */
     private enum NoOperation implements Plan {
         DO_NOTHING,
@@ -60,8 +60,8 @@ final class Plans {
     record Unsupported(String feature) implements Plan {
         @Override
         public List<PlanMove> nextMoves(Machine m, KernelChoices kernel) {
-            return List.of(new PlanMove(
-                    List.of(new Remark(Remark.Kind.LACKS, feature)), /* op= */ null, NoOperation.END_OF_CALL));
+            Remark modelLacksFeature = new Remark(Remark.Kind.LACKS, feature);
+            return List.of(new PlanMove(List.of(modelLacksFeature), /* op= */ null, NoOperation.END_OF_CALL));
         }
     }
 
@@ -172,11 +172,11 @@ final class Plans {
      * Explores alternatives where Linux's behaviour depends on state that the model lacks, such as the order of an rmap
      * walk.
      *
-     * @param state a key for that state. Within one call, Linux makes the same pick for equal keys
+     * @param key identifies that state. Within one call, Linux makes the same pick for equal keys
      */
-    static Plan hiddenChoice(Object state, List<Plan> plans) {
+    static Plan hiddenChoice(Object key, List<Plan> plans) {
         return (m, kernel) ->
-                either(kernel.hiddenChoice(state, plans).toArray(Plan[]::new)).nextMoves(m, kernel);
+                either(kernel.hiddenChoice(key, plans).toArray(Plan[]::new)).nextMoves(m, kernel);
     }
 
     /**

@@ -28,9 +28,9 @@ import java.util.List;
  * says which operations of the specification (the model) a call of a litmus test runs.
  *
  * <p>{@code faults.thenAccess(access, onSignal)} takes page faults until the PTE permits the access, and then runs
- * {@code access}. If the access is refused, the plan from {@code onSignal} runs instead. The other combinators come
- * from {@link Plans}: {@code either}, for example, explores all its alternatives. {@code m} is always the state of the
- * model.
+ * {@code access}. If the access raises a signal instead, {@code onSignal} gets the signal's name and says what to do.
+ * The other combinators come from {@link Plans}: {@code either}, for example, explores all its alternatives.
+ * {@code m} is always the state of the model.
  *
  * @param range the pages that the call names
  * @param sizes the folio sizes that a fault may allocate
@@ -78,8 +78,8 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
     /** Either does nothing, or write-faults the locked private pages that an mprotect has made writable. */
     private Plan populateNewlyWritable(Machine before, Machine after) {
         List<Va> pages = range.pages().stream()
-                .filter(va -> isLockedPrivate(before, va, /* writable= */ false))
-                .filter(va -> isLockedPrivate(after, va, /* writable= */ true))
+                .filter(va -> isLockedPrivate(before, va) && !isWritable(before, va))
+                .filter(va -> isLockedPrivate(after, va) && isWritable(after, va))
                 .toList();
         Plan populate = forEach(
                 m -> pages,
@@ -87,10 +87,14 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         return pages.isEmpty() ? DO_NOTHING : either(DO_NOTHING, populate);
     }
 
-    /** Whether the address is in a private, mlocked VMA whose write permission equals {@code writable}. */
-    private boolean isLockedPrivate(Machine m, Va va, boolean writable) {
+    /** Whether the address is in a private, mlocked VMA. */
+    private boolean isLockedPrivate(Machine m, Va va) {
         Vma vma = m.mm(range.mm()).vmas().get(va);
-        return vma != null && vma.locked() && !vma.shared() && vma.prot().writable() == writable;
+        return vma != null && vma.locked() && !vma.shared();
+    }
+
+    private boolean isWritable(Machine m, Va va) {
+        return m.mm(range.mm()).vmas().at(va).prot().writable();
     }
 
     /** {@code MADV_SOFT_OFFLINE}: faults the page in, and migrates it to another physical page. */
@@ -102,9 +106,9 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
         // page, so with THP either result is possible.
         Plan onZeroPage = sizes.hasPmdSize() ? either(onSmallZeroPage, endCallWith("EIO")) : onSmallZeroPage;
         Plan offline = withState(m -> {
-            Pfn page = m.mm(range.mm()).page(range.va());
+            Pfn mappedPage = m.mm(range.mm()).page(range.va());
             // After the read fault, an address without a page of its own maps the zero page.
-            return page == null ? onZeroPage : MigrationPlans.softOffline(page);
+            return mappedPage == null ? onZeroPage : MigrationPlans.softOffline(mappedPage);
         });
         // If the page is cached but not mapped, the fault marks it as accessed. That may put the page on a per-CPU list
         // of pages to activate. A page on that list cannot be migrated, so the call may return EBUSY.
@@ -116,13 +120,13 @@ record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** Whether the page is in the page cache or the swap cache, and this process has no PTE that maps it. */
     private boolean isCachedAndUnmapped(Machine m) {
-        Offset offset = m.offset(range.mm(), range.va());
-        Pte.Swap entry = m.mm(range.mm()).swap(range.va());
-        // Only a mapping of the shmem file has an offset.
-        if (offset != null) {
-            return m.mm(range.mm()).mapped(range.va()) == null && m.file().resident(offset) != null;
+        Offset shmemOffset = m.offset(range.mm(), range.va()); // null for anonymous memory
+        Pte.Swap swapEntry = m.mm(range.mm()).swap(range.va());
+        if (shmemOffset != null) {
+            boolean isMapped = m.mm(range.mm()).mapped(range.va()) != null;
+            return !isMapped && m.file().resident(shmemOffset) != null;
         }
-        return entry != null && m.cachedAt(entry.slot()) != null;
+        return swapEntry != null && m.cachedAt(swapEntry.slot()) != null;
     }
 
     /**

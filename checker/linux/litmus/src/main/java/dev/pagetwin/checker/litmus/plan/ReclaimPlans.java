@@ -30,6 +30,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -82,12 +83,18 @@ public final class ReclaimPlans {
         if (!m.folio(folio).large() || m.folio(folio).cached()) {
             return whole;
         }
-        // The pages are listed from m, the state before the split, in which they still form one folio.
-        Plan reclaimEachPage = forEach(unused -> m.pagesOf(folio), page -> ifPossible(reclaim(page)));
-        Plan inPieces = sequence(MigrationPlans.split(folio, /* order= */ 0), reclaimEachPage);
+        Plan inPieces = splitAndReclaimEachPage(folio, m.pagesOf(folio));
         // A folio that is queued for a deferred split is usually split first, but may also be swapped out whole.
-        Plan wholeUnlessQueued = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
-        return withStateAndKernel((now, kernel) -> kernel.swapsLargeFolios() ? wholeUnlessQueued : inPieces);
+        return ifDeviceTakesLargeFolios(rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole, inPieces);
+    }
+
+    private static Plan splitAndReclaimEachPage(Pfn folio, List<Pfn> pages) {
+        return sequence(
+                MigrationPlans.split(folio, /* order= */ 0), forEach(m -> pages, page -> ifPossible(reclaim(page))));
+    }
+
+    private static Plan ifDeviceTakesLargeFolios(Plan plan, Plan otherwise) {
+        return withStateAndKernel((m, kernel) -> kernel.swapsLargeFolios() ? plan : otherwise);
     }
 
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
@@ -124,14 +131,13 @@ public final class ReclaimPlans {
     /** Tries to discard a folio after {@code MADV_FREE}. A folio that was written again, or is pinned, stays. */
     private static Plan reclaimLazyFree(Machine m, Pfn folio, Rmap rmap, Plan swapOut) {
         boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
-        boolean mustKeepData = isDirty || m.pinsOfFolio(folio) > 0;
+        boolean isPinned = m.pinsOfFolio(folio) > 0;
         // If the data must be kept, a PMD mapping cannot be discarded whole. Linux splits it, and then tries its PTEs.
-        Plan splitPmds = mustKeepData ? usually(MigrationPlans.splitPmds(rmap)) : DO_NOTHING;
+        Plan splitPmds = isDirty || isPinned ? usually(MigrationPlans.splitPmds(rmap)) : DO_NOTHING;
         // After the attempt to discard, the pass usually ends. A kernel may also go on to swap the folio out.
         Plan discard = sequence(splitPmds, discardPtes(rmap), usuallyNot(swapOut));
         // If the folio is clean but pinned, Linux 7.3 does nothing, and the folio stays lazyfree.
-        boolean isCleanButPinned = mustKeepData && !isDirty;
-        return isCleanButPinned ? onLinux612Or73(discard, DO_NOTHING) : discard;
+        return isPinned && !isDirty ? onLinux612Or73(discard, DO_NOTHING) : discard;
     }
 
     /**
@@ -144,15 +150,18 @@ public final class ReclaimPlans {
                 rmap::stopsDiscard, (mm, va) -> onLinux612Or73(discardAs612(mm, va), discardAs73(mm, va)));
     }
 
-    /** Linux 6.12 goes PTE by PTE where it can. */
+    /** Linux 6.12 goes PTE by PTE. Only a folio that a PMD maps is discarded whole. */
     private static Plan discardAs612(MmId mm, Va va) {
         return firstThatCanRun(discardOnePte(mm, va), discardWholeFolio(mm, va), DO_NOTHING);
     }
 
     /**
-     * Linux 7.3 tries the whole folio first. Otherwise it clears a batch of consecutive PTEs together, or not at all.
-     * So if the PTEs at 0 and 1 are clean and the PTE at 2 is dirty, all three stay. To imitate that, the plan goes
-     * straight to the dirty PTE, whose discard fails.
+     * Linux 7.3 discards the whole folio at once, if it is mapped whole here. Otherwise it clears a batch of
+     * consecutive PTEs together, or not at all. So if the PTEs at 0 and 1 are clean and the PTE at 2 is dirty, all
+     * three stay.
+     *
+     * <p>The model has no operation for such a batch. So in that example the plan skips 0 and 1, and tries to discard
+     * 2. That fails, and ends the folio's lazyfree state, so that no PTE of it can be discarded any more.
      */
     private static Plan discardAs73(MmId mm, Va va) {
         Plan partOfFolio = withState(m -> discardOnePte(mm, firstDirtyInBatchOrStart(m, mm, va)));
@@ -229,7 +238,8 @@ public final class ReclaimPlans {
     private static Plan writeAndFree(Pfn folio) {
         Plan saveTagsAndStartWrite = orInjectedFailure(
                 runOpIfPossible(new Reclaim.Writeback(folio, Op.Alloc.OK)), withState(m -> failToSaveTags(m, folio)));
-        // A folio of zeros needs no I/O, so reclaim isolates it again, and can go on with it at once.
+        // An asynchronous write unlocks the folio, and Drop cannot run until reclaim has isolated it again. Normally
+        // that takes a later pass. But a folio of zeros needs no I/O, so reclaim can go on with it at once.
         Plan isolateAgainIfNoIo = usuallyIf(m -> isZeroFilled(m, folio), runOp(new Reclaim.Isolate(folio)));
         Plan endWrite = sequence(runOp(new Reclaim.EndWriteback(folio)), isolateAgainIfNoIo);
         Plan freeFolio = runOp(new Reclaim.Drop(folio, /* busy= */ false));

@@ -76,10 +76,13 @@ record Rmap(Pfn head, int pages) {
      */
     Plan ifSeemsSharedElse(Plan shared, Plan exclusive) {
         return withState(m -> {
-            Plan onLinux612 = addresses(m).size() > pages || m.mappings(head) > 1 ? shared : exclusive;
-            Plan onLinux73 = isShared(m) ? shared : exclusive;
-            // If both releases agree, there is no choice to explore.
-            return onLinux612 == onLinux73 ? onLinux73 : Plans.onLinux612Or73(onLinux612, onLinux73);
+            boolean isSharedOn612 = addresses(m).size() > pages || m.mappings(head) > 1;
+            boolean isSharedOn73 = isShared(m);
+            Plan onLinux612 = isSharedOn612 ? shared : exclusive;
+            Plan onLinux73 = isSharedOn73 ? shared : exclusive;
+            // Asking for the release makes the test explore both. That is needless if they have picked the same plan.
+            boolean isSamePlan = onLinux612 == onLinux73;
+            return isSamePlan ? onLinux73 : Plans.onLinux612Or73(onLinux612, onLinux73);
         });
     }
 
@@ -152,16 +155,14 @@ record Rmap(Pfn head, int pages) {
             if (addresses.stream().noneMatch(address -> endsWalk.test(m, address))) {
                 return visit(addresses, plan);
             }
-            WalkOrder order = WalkOrder.of(m, addresses, address -> endsWalk.test(m, address));
             boolean isLarge = pages > 1;
-            List<Plan> walks = order.possibleWalks(isLarge).stream()
+            WalkOrder orders = WalkOrder.of(m, addresses, address -> endsWalk.test(m, address), isLarge);
+            List<Plan> walks = orders.possibleWalks().stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
-            // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk.
-            // During one system call, it picks the same alternative whenever it gets an equal key. So folios in the
-            // same VMAs are walked in the same order.
-            Object key = List.of(order.vmasOnly(), isLarge);
-            return hiddenChoice(key, walks);
+            // The order depends on kernel state that the model lacks, so hiddenChoice explores each possible walk. The
+            // key makes one system call walk all folios in the same VMAs in the same order.
+            return hiddenChoice(orders.key(), walks);
         });
     }
 

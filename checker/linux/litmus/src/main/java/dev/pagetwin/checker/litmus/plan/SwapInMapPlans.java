@@ -55,22 +55,22 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     }
 
     /** A read fault usually sets the PTE first, and may free the slot afterwards. */
-    private Plan finishReadFault(Machine beforeMap, boolean wasInSwapCache) {
+    private Plan finishReadFault(Machine afterLookup, boolean wasInSwapCache) {
         return sequence(
-                prefer(setPteAndKeepSlot(wasInSwapCache), freeSlotThenSetPte()),
-                withState(m -> freeSlotIfLinuxWould(beforeMap, m)),
-                recordIfOnlyLinux612MakesPageExclusive());
+                prefer(setPteOnly(wasInSwapCache), freeSlotThenSetPte()),
+                withState(m -> freeSlotIfLinuxWould(afterLookup, m)),
+                recordIfExclusiveFlagIsUnknown());
     }
 
     /** A write fault usually frees the slot first, so that it can map the page writable. */
     private Plan finishWriteFault(Machine beforeMap, boolean wasInSwapCache) {
         return sequence(
-                prefer(freeSlotThenSetPte(), setPteAndKeepSlot(wasInSwapCache)),
+                prefer(freeSlotThenSetPte(), setPteOnly(wasInSwapCache)),
                 // The model has installed clean PTEs. A write fault makes the writable ones dirty.
                 withState(m -> FaultPlans.dirtyPtes(mm, FaultPlans.newCleanPtes(mm, beforeMap, m))),
                 withState(m -> freeSlotIfLinuxWould(beforeMap, m)),
                 wasInSwapCache ? withState(this::copyIfQueuedForMlock) : DO_NOTHING,
-                recordIfOnlyLinux612MakesPageExclusive());
+                recordIfExclusiveFlagIsUnknown());
     }
 
     // ---- setting the PTE
@@ -81,15 +81,18 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
         return sequence(runOp(new SwapInFree.Slot(mm)), prefer(mapWritable, runOp(new SwapInFree.SetPte(mm))));
     }
 
-    /** Maps the whole folio or only the faulting page, writable if possible. */
-    private Plan setPteAndKeepSlot(boolean wasInSwapCache) {
+    /** Maps the whole folio or only the faulting page, writable if possible. The slot is dealt with later. */
+    private Plan setPteOnly(boolean wasInSwapCache) {
         Plan mapPage = prefer(runOp(new WritableSwapIn(mm, /* large= */ false)), runOp(new SwapIn.Map(mm)));
         Plan mapFolio = prefer(runOp(new WritableSwapIn(mm, /* large= */ true)), runOp(new LargeSwapIn.Map(mm)));
         // If a large folio from the swap cache cannot be mapped whole, Linux maps only the faulting page.
         return when(m -> wasInSwapCache && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
     }
 
-    /** Whether the operation that maps the whole large folio is allowed now, but would end without mapping it. */
+    /**
+     * Whether a trial of mapping the whole large folio ends with an error. That happens if the swap entries around the
+     * fault no longer match the folio. A rejected operation, such as for a small folio, does not count as an error.
+     */
     private boolean largeMapWouldFail(Machine m) {
         Op map = new LargeSwapIn.Map(mm);
         return isAllowed(map, m) && !map.step(m).result().equals(Result.OK);
@@ -104,7 +107,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     /**
      * Frees the slot of the page that was just mapped, if {@code should_try_to_free_swap} would.
      *
-     * @param beforeMap the state before the page was mapped
+     * @param beforeMap a state from earlier in this fault, before the PTE was set. Only a write fault needs it
      * @param m the current state
      */
     private Plan freeSlotIfLinuxWould(Machine beforeMap, Machine m) {
@@ -112,27 +115,27 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
         if (pte == null || !isAllowed(new FreeSwap(pte.page()), m)) {
             return DO_NOTHING;
         }
-        Rmap folio = Rmap.of(m, pte.page());
-        Plan freeSlot = runOp(new FreeSwap(folio.head()));
+        Rmap rmap = Rmap.of(m, pte.page());
+        Plan freeSlot = runOp(new FreeSwap(rmap.head()));
         // A device with just one slot is full, since this page has that slot.
         boolean isSwapFull = Allocation.swapHasOnlyOneSlot(m);
         if (isVmaLocked(m) || isSwapFull) {
             return usually(freeSlot);
         }
-        Plan withoutMlock = freeSlotWithoutMlock(beforeMap, m, folio);
+        Plan ordinaryCase = keepOrFreeSlotInOrdinaryCase(beforeMap, m, rmap);
         // This VMA is not locked, but another VMA that maps the folio may be. Linux then frees the slot if the folio
         // has PG_mlocked. A folio that was read from swap may lack that flag, so both results are tried.
-        return folio.isMlocked(m) ? either(freeSlot, withoutMlock) : withoutMlock;
+        return rmap.isMlocked(m) ? either(freeSlot, ordinaryCase) : ordinaryCase;
     }
 
     /** What happens to the slot if nothing is mlocked, and swap is not full. */
-    private Plan freeSlotWithoutMlock(Machine beforeMap, Machine m, Rmap folio) {
-        Plan freeSlot = runOp(new FreeSwap(folio.head()));
+    private Plan keepOrFreeSlotInOrdinaryCase(Machine beforeMap, Machine m, Rmap rmap) {
+        Plan freeSlot = runOp(new FreeSwap(rmap.head()));
         Plan freeSlotOnlyOnLinux73 = onLinux612Or73(DO_NOTHING, freeSlot);
-        if (write && !folio.isShared(m)) {
+        if (write && !rmap.isShared(m)) {
             // A write by the only mapper frees the slot. But Linux 6.12 looks at the folio's reference count, and so
             // keeps the slot if other PTEs already mapped the large folio.
-            boolean hadOtherPtes = beforeMap.mappingsOfFolio(folio.head()) > 0;
+            boolean hadOtherPtes = beforeMap.mappingsOfFolio(rmap.head()) > 0;
             return hadOtherPtes ? freeSlotOnlyOnLinux73 : usually(freeSlot);
         }
         // Otherwise the slot is usually kept. But Linux 7.3 frees every slot on a synchronous device, such as zram.
@@ -143,7 +146,7 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
         return m.mm(mm).vmas().at(va).locked();
     }
 
-    // ---- two quirks of single releases, for a page without PG_anon_exclusive
+    // ---- where Linux 6.12 and 7.3 differ, for a page that is not exclusive (PG_anon_exclusive is clear)
 
     /**
      * Makes the copy that Linux 7.3 may make after a write fault in a locked VMA.
@@ -166,10 +169,10 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     }
 
     /**
-     * Linux 6.12 may make the page exclusive during the fault itself, and the model does not. This records that
-     * difference, so that the results that it affects are reported as unknown.
+     * If only this process uses the page, Linux 6.12 may make it exclusive during the fault itself. The model does not.
+     * This records that difference, so that the results that it affects are reported as unknown.
      */
-    private Plan recordIfOnlyLinux612MakesPageExclusive() {
+    private Plan recordIfExclusiveFlagIsUnknown() {
         return when(
                 this::isSoleMapperButNotExclusive,
                 onLinux612Or73(recordModelLimit(PlanLimit.SWAP_IN_TAKEOVER), DO_NOTHING));
@@ -182,11 +185,9 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
             return false;
         }
         Folio folio = m.folio(pte.page());
-        // After a write to a small page, a COW fault follows and makes the page exclusive.
-        boolean noCowFollows = folio.large() || !write;
-        return noCowFollows
-                && !folio.cached()
-                && !folio.ksm()
-                && !Rmap.of(m, pte.page()).isShared(m);
+        if (write && !folio.large()) {
+            return false; // a COW fault follows, and makes the page exclusive in the model too
+        }
+        return !folio.cached() && !folio.ksm() && !Rmap.of(m, pte.page()).isShared(m);
     }
 }

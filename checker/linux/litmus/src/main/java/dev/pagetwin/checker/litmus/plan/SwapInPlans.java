@@ -15,6 +15,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.large.LargeSwapIn;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.swap.SwapIn;
@@ -47,7 +48,7 @@ import java.util.function.Function;
  * @param afterFailedAllocation what runs if the fault cannot allocate a page
  */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFailedAllocation) {
-    /** Keeps the number of outcomes small: see {@link #canTryBothReads}. */
+    /** Each folio that is read both whole and page by page doubles the number of outcomes, so there is a limit. */
     private static final int MAX_FOLIOS_READ_BOTH_WAYS = 3;
 
     /** A fault on an anonymous page ({@code do_swap_page}). */
@@ -72,8 +73,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
      * task has handled the fault first, {@code finish} is left out.
      */
     private Plan readUnlessCachedThen(Function<SlotId, Plan> read, Plan finish) {
-        Plan failedAllocation =
-                sequence(runOp(new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false)), afterFailedAllocation);
+        Op readWithoutFrame = new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false); // fails with ENOMEM
+        Plan failedAllocation = sequence(runOp(readWithoutFrame), afterFailedAllocation);
         return withState(m -> {
             // The state of this process's fault in progress.
             SwappingIn fault = m.call(mm, SwappingIn.class);
@@ -101,13 +102,13 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
      */
     private Plan readFolioOrPage(SlotId slot) {
         return withState(m -> {
+            // A read can bypass the swap cache only on a synchronous device, and only if the slot has no other user.
             Plan pageRead = prefer(readPage(slot, /* bypass= */ true), readPageThroughCache(slot));
             Plan folioRead = prefer(readFolio(slot, /* bypass= */ true), readFolio(slot, /* bypass= */ false));
-            int smallestLargeOrder = sizes.hasSmallerOrders() ? FolioSizes.MIN_LARGE_ORDER : sizes.largestOrder();
-            if (!couldReadSmallPagesAsFolio(m, smallestLargeOrder)) {
+            if (!couldReadSmallPagesAsFolio(m)) {
                 return prefer(folioRead, pageRead);
             }
-            if (canTryBothReads(m, slot, smallestLargeOrder)) {
+            if (canTryBothReads(m, slot)) {
                 return either(folioRead, pageRead);
             }
             // Make just one read, and report the results that depend on this choice as unknown.
@@ -135,35 +136,25 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
 
     // ---- when a large folio can be read
 
-    /**
-     * Whether the model can try both reading a folio of this order and reading a single page. Its own slots must allow
-     * the folio. And since each such fault doubles the number of outcomes, the pages that were swapped out singly must
-     * fit into {@link #MAX_FOLIOS_READ_BOTH_WAYS} folios.
-     */
-    private boolean canTryBothReads(Machine m, SlotId slot, int order) {
-        int folioPages = 1 << order;
-        // The model gives small folios their own area of slots, so a slot tells how its page was swapped out.
-        int pagesSwappedSingly = m.mm(mm)
-                .ptes()
-                .count(pte -> pte instanceof Pte.Swap entry && Allocation.isSlotForSmallFolios(m, entry.slot()));
-        boolean isOnlyLargeOrder = order == sizes.largestOrder();
-        boolean hasFewOutcomes = isOnlyLargeOrder && pagesSwappedSingly <= MAX_FOLIOS_READ_BOTH_WAYS * folioPages;
-        // The slot and the address must lie at the same offset within the folio.
-        boolean isAligned = slot.index() % folioPages == va.index() % folioPages;
-        return hasFewOutcomes && hasConsecutiveEntries(m, order) && isAligned;
+    /** The order of the smallest large folio that the test has enabled, or 0 if it has enabled none. */
+    private int smallestEnabledOrder() {
+        return sizes.hasSmallerOrders() ? FolioSizes.MIN_LARGE_ORDER : sizes.largestOrder();
     }
 
     /**
-     * Whether Linux could read a large folio of this order here, although the pages were swapped out singly. For that,
-     * the aligned range around the fault must lie in one VMA. Each of its pages must have been swapped out singly, and
-     * must have left the swap cache.
+     * Whether Linux could read a large folio here, although the pages were swapped out singly. For that, the aligned
+     * range around the fault must lie in one VMA. Each of its pages must have been swapped out singly, and must have
+     * left the swap cache. Checking the smallest folio is enough, because each larger one contains it.
      */
-    private boolean couldReadSmallPagesAsFolio(Machine m, int order) {
+    private boolean couldReadSmallPagesAsFolio(Machine m) {
+        int order = smallestEnabledOrder();
+        boolean hasLargeFolios = sizes.largestOrder() != 0;
+        boolean isPmdOrder = order == Bounds.MAX_ORDER; // Linux never swaps in a folio of that size
+        if (!hasLargeFolios || isPmdOrder || !isSynchronousDevice(m)) {
+            return false;
+        }
         Va start = FolioSizes.alignDown(va, order);
-        // A large read needs large folios to be enabled, an order below that of a PMD, and a synchronous device. The
-        // range must also lie within the address space.
-        boolean isReadableOrder = sizes.largestOrder() != 0 && order != Bounds.MAX_ORDER;
-        if (!isReadableOrder || !isSynchronousDevice(m) || !m.bounds().inRange(start, 1 << order)) {
+        if (!m.bounds().inRange(start, 1 << order)) {
             return false;
         }
         Vma vma = m.mm(mm).vmas().at(va);
@@ -171,6 +162,28 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
         return range.stream()
                 .allMatch(page -> isUncachedSmallPage(m, page)
                         && Objects.equals(vma, m.mm(mm).vmas().get(page)));
+    }
+
+    /** Whether the model can read a large folio here as well as a single page, without getting too many outcomes. */
+    private boolean canTryBothReads(Machine m, SlotId slot) {
+        int order = smallestEnabledOrder();
+        boolean hasOneLargeFolioSize = order == sizes.largestOrder();
+        return hasOneLargeFolioSize && hasFewPagesSwappedSingly(m, order) && modelSlotsFormFolio(m, slot, order);
+    }
+
+    /** Whether the process's pages that were swapped out singly fit into {@link #MAX_FOLIOS_READ_BOTH_WAYS} folios. */
+    private boolean hasFewPagesSwappedSingly(Machine m, int order) {
+        // The model gives small folios their own area of slots, so a slot tells how its page was swapped out.
+        int pagesSwappedSingly = m.mm(mm)
+                .ptes()
+                .count(pte -> pte instanceof Pte.Swap entry && Allocation.isSlotForSmallFolios(m, entry.slot()));
+        return pagesSwappedSingly <= MAX_FOLIOS_READ_BOTH_WAYS * (1 << order);
+    }
+
+    /** Whether the slots that the model has given the pages around the fault are consecutive and aligned. */
+    private boolean modelSlotsFormFolio(Machine m, SlotId slot, int order) {
+        int folioPages = 1 << order;
+        return hasConsecutiveEntries(m, order) && slot.index() % folioPages == va.index() % folioPages;
     }
 
     /** Whether a page was swapped out as a small folio, and is not in the swap cache. */

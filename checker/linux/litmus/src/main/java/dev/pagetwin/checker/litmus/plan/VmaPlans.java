@@ -44,7 +44,6 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 /**
  * Builds the {@link Plan}s of the calls that change VMAs and processes: mmap, munmap, mprotect, fork and exit.
@@ -116,10 +115,11 @@ final class VmaPlans {
         }
         MmId mm = part.mm();
         // One step for a single PTE: clear the tags of its page if that is still to be done, or else change the PTE.
-        Plan singlePte = firstThatCanRun(runOp(new Mprotect.ClearTags(mm)), runOp(new Mprotect.ChangePte(mm)));
+        Plan nextPte = firstThatCanRun(runOp(new Mprotect.ClearTags(mm)), runOp(new Mprotect.ChangePte(mm)));
+        Plan nextBatchOrPte = firstThatCanRun(runOp(new Batch.Protect(mm)), nextPte);
         return sequence(
                 runOp(new Mprotect(mm, part.va(), part.len(), prot, mte)),
-                pteLoop(new Batch.Protect(mm), singlePte, Plans::repeat),
+                oneByOneOrInBatches(repeat(nextPte), repeat(nextBatchOrPte)),
                 addsMte ? recordIfContiguousBitIsUnknown(part) : DO_NOTHING);
     }
 
@@ -151,16 +151,10 @@ final class VmaPlans {
     }
 
     /**
-     * The PTE loop of mprotect or mremap. Linux 7.3 handles the PTEs of a large folio in batches. Linux 6.12 handles
-     * them one by one.
-     *
-     * @param batch the operation that handles the next batch of PTEs
-     * @param single the plan that handles the next single PTE
-     * @param loop turns the plan for one round into the whole loop
+     * Selects one of two loops over the PTEs, for mprotect or mremap. Linux 6.12 handles the PTEs of a large folio one
+     * by one. Linux 7.3 handles them in batches.
      */
-    static Plan pteLoop(Op batch, Plan single, UnaryOperator<Plan> loop) {
-        Plan oneByOne = loop.apply(single);
-        Plan inBatches = loop.apply(firstThatCanRun(runOp(batch), single));
+    static Plan oneByOneOrInBatches(Plan oneByOne, Plan inBatches) {
         // Without any large folio the releases do not differ.
         return when(m -> m.folios().any(Folio::large), onLinux612Or73(oneByOne, inBatches), oneByOne);
     }
@@ -179,19 +173,25 @@ final class VmaPlans {
         return repeatWhile(m -> !m.alive(child), sequence(runOp(new Fork(mm, child)), copyAll));
     }
 
-    /** Shares a whole batch of pages with the child if possible, or else shares one page, or else copies the page. */
+    /**
+     * Gives the child its next PTEs. Copying a batch of PTEs, or else one PTE, makes both processes share the pages. If
+     * neither is possible, the child gets its own copy of the page.
+     */
     private static Plan copyNextPte(MmId mm, MmId child) {
         Plan failAndTearDown = sequence(runOp(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zapRemainingPtes(child));
-        Plan sharePage = orInjectedFailure(runOp(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
+        Plan copyOnePte = orInjectedFailure(runOp(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
         Plan copyPage =
                 Allocation.withFreePage(page -> new ForkCopy(mm, page), /* afterFailure= */ zapRemainingPtes(child));
-        return firstThatCanRun(runOp(new Batch.Fork(mm)), sharePage, copyPage);
+        return firstThatCanRun(runOp(new Batch.Fork(mm)), copyOnePte, copyPage);
     }
 
     /**
-     * Decides whether fork copies the next PTE, or skips it. Linux skips all PTEs of a VMA without an {@code anon_vma}.
-     * A VMA that maps only the zero page has an {@code anon_vma} only if it had a real page earlier. The model does not
-     * remember that for each VMA. So if the test has ever allocated a page, both copying and skipping are tried.
+     * Decides whether fork copies the next PTE, or skips it. Linux skips a VMA that has never had a real page, because
+     * that VMA has no {@code anon_vma}.
+     *
+     * <p>The hard case is a VMA that now maps only the zero page. If it was only ever read, Linux skips it. If it was
+     * written, zapped and then read, Linux copies it. The model cannot tell these two apart. So both are tried, unless
+     * the test has never allocated any page.
      */
     private static Plan copyOrSkipNextPte(Machine m, KernelChoices kernel, MmId mm, Plan copy) {
         Op skipZeroPage = new ZeroPage.Skip(mm);

@@ -25,25 +25,28 @@ import java.util.function.Predicate;
  *
  * @param visitsByProcess for each process, the VMAs that map the folio, up to and including the first that ends the
  *     walk
+ * @param isLarge whether the folio has several pages
  */
-record WalkOrder(List<List<VmaVisit>> visitsByProcess) {
+record WalkOrder(List<List<VmaVisit>> visitsByProcess, boolean isLarge) {
     /** The addresses that the walk visits in one VMA, and whether the last of them ends the walk. */
     private record VmaVisit(PageRange vma, List<Address> addresses, boolean endsWalk) {}
 
-    /** A VMA that the walk may visit, and whether the walk would end there. */
-    record VisitedVma(PageRange vma, boolean endsWalk) {}
+    /** Equal for two folios that Linux walks in the same order. So the key has their VMAs, but not their addresses. */
+    record Key(List<VmaKey> vmas, boolean isLarge) {}
+
+    record VmaKey(PageRange vma, boolean endsWalk) {}
 
     /** Groups the addresses that map a folio by process and by VMA. */
-    static WalkOrder of(Machine m, List<Address> addresses, Predicate<Address> endsWalk) {
+    static WalkOrder of(Machine m, List<Address> addresses, Predicate<Address> endsWalk, boolean isLarge) {
         List<List<VmaVisit>> visitsByProcess = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             List<Address> addressesOfProcess = addresses.stream()
                     .filter(address -> address.mm().equals(mm))
                     .sorted(Comparator.comparingInt(address -> pfnAt(m, address)))
                     .toList();
-            visitsByProcess.add(groupByVma(m, addressesOfProcess, endsWalk));
+            visitsByProcess.add(groupByVma(m, upToAndIncluding(endsWalk, addressesOfProcess), endsWalk));
         }
-        return new WalkOrder(visitsByProcess);
+        return new WalkOrder(visitsByProcess, isLarge);
     }
 
     /** The PFN that an address maps, as a key for sorting. */
@@ -52,43 +55,44 @@ record WalkOrder(List<List<VmaVisit>> visitsByProcess) {
         return page == null ? 0 : page.index();
     }
 
-    /** Groups the addresses of one process by VMA, up to and including the address that ends the walk. */
+    private static List<Address> upToAndIncluding(Predicate<Address> endsWalk, List<Address> addresses) {
+        for (int i = 0; i < addresses.size(); i++) {
+            if (endsWalk.test(addresses.get(i))) {
+                return addresses.subList(0, i + 1);
+            }
+        }
+        return addresses;
+    }
+
+    /** Cuts the addresses of one process into groups, wherever the VMA changes. */
     private static List<VmaVisit> groupByVma(Machine m, List<Address> addresses, Predicate<Address> endsWalk) {
         List<VmaVisit> visits = new ArrayList<>();
-        int firstInVma = 0;
-        for (int i = 0; i < addresses.size(); i++) {
-            Address first = addresses.get(firstInVma);
+        List<Address> remaining = addresses;
+        while (!remaining.isEmpty()) {
+            Address first = remaining.get(0);
             PageRange vma = PageRange.ofVma(m, first.mm(), first.va());
-            List<Address> addressesInVma = addresses.subList(firstInVma, i + 1);
-            if (endsWalk.test(addresses.get(i))) {
-                visits.add(new VmaVisit(vma, addressesInVma, /* endsWalk= */ true));
-                break;
-            }
-            boolean isNextInSameVma =
-                    i + 1 < addresses.size() && addresses.get(i + 1).va().isIn(vma.va(), vma.len());
-            if (!isNextInSameVma) {
-                visits.add(new VmaVisit(vma, addressesInVma, /* endsWalk= */ false));
-                firstInVma = i + 1;
-            }
+            List<Address> inVma = remaining.stream()
+                    .takeWhile(address -> address.va().isIn(vma.va(), vma.len()))
+                    .toList();
+            visits.add(new VmaVisit(vma, inVma, inVma.stream().anyMatch(endsWalk)));
+            remaining = remaining.subList(inVma.size(), remaining.size());
         }
         return visits;
     }
 
-    /** The VMAs without the folio's addresses. If two folios have equal lists, Linux walks both in the same order. */
-    List<VisitedVma> vmasOnly() {
-        return visitsByProcess.stream()
+    Key key() {
+        List<VmaKey> vmas = visitsByProcess.stream()
                 .flatMap(List::stream)
-                .map(visit -> new VisitedVma(visit.vma(), visit.endsWalk()))
+                .map(visit -> new VmaKey(visit.vma(), visit.endsWalk()))
                 .toList();
+        return new Key(vmas, isLarge);
     }
 
     /**
      * Returns each possible walk as a list of addresses. Each process in which the walk can end is tried as the last
      * process. A walk begins with some VMAs of the other processes, or with none, and then goes through the last one.
-     *
-     * @param isLarge whether the folio is large, which decides what counts as a duplicate walk
      */
-    List<List<Address>> possibleWalks(boolean isLarge) {
+    List<List<Address>> possibleWalks() {
         Map<Set<Address>, List<Address>> distinctWalks = new LinkedHashMap<>();
         for (List<VmaVisit> lastProcess : visitsByProcess) {
             if (lastProcess.stream().noneMatch(VmaVisit::endsWalk)) {
@@ -96,10 +100,10 @@ record WalkOrder(List<List<VmaVisit>> visitsByProcess) {
             }
             for (List<Address> beginning : possibleBeginnings(lastProcess)) {
                 List<Address> walk = followedBy(beginning, lastProcess);
-                // Of the walks that visit the same addresses, only the first is kept. For a small folio, the addresses
-                // in the last process are left out of that comparison.
-                Set<Address> comparedAddresses = Set.copyOf(isLarge ? walk : beginning);
-                distinctWalks.putIfAbsent(comparedAddresses, walk);
+                // Walks with the same effect need to be explored only once. For a large folio it matters where the walk
+                // ends. For a small folio, only what the walk has visited before that matters.
+                Set<Address> addressesThatMatter = Set.copyOf(isLarge ? walk : beginning);
+                distinctWalks.putIfAbsent(addressesThatMatter, walk);
             }
         }
         return List.copyOf(distinctWalks.values());
@@ -114,14 +118,14 @@ record WalkOrder(List<List<VmaVisit>> visitsByProcess) {
         List<List<Address>> beginnings = List.of(List.of());
         for (List<VmaVisit> process : visitsByProcess) {
             if (!process.equals(lastProcess)) {
-                beginnings = withExtensions(beginnings, process);
+                beginnings = extendedIntoProcess(beginnings, process);
             }
         }
         return beginnings;
     }
 
-    /** Returns the beginnings as they are, and also extended by the first 1, 2, ... VMAs of one more process. */
-    private static List<List<Address>> withExtensions(List<List<Address>> beginnings, List<VmaVisit> process) {
+    /** Adds to the beginnings those that go on through the first 1, 2, ... VMAs of one more process. */
+    private static List<List<Address>> extendedIntoProcess(List<List<Address>> beginnings, List<VmaVisit> process) {
         List<VmaVisit> visitsBeforeEnd =
                 process.stream().filter(visit -> !visit.endsWalk()).toList();
         List<List<Address>> extended = new ArrayList<>(beginnings);

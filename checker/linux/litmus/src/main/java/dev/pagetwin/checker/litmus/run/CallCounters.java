@@ -44,7 +44,7 @@ final class CallCounters {
     private final int mm;
 
     /** The names of all values that the test asks this call to report. Only some of them are counters. */
-    private final Set<String> askedFacts;
+    private final Set<String> askedNames;
 
     /** The known differences between the model and Linux that have come up in this run so far. */
     private final ReachedLimits limits;
@@ -58,9 +58,9 @@ final class CallCounters {
     /** Whether the call has taken a swap fault. */
     private boolean hasSwappedIn;
 
-    CallCounters(int mm, Set<String> askedFacts, ReachedLimits limits) {
+    CallCounters(int mm, Set<String> askedNames, ReachedLimits limits) {
         this.mm = mm;
-        this.askedFacts = askedFacts;
+        this.askedNames = askedNames;
         this.limits = limits;
     }
 
@@ -131,14 +131,18 @@ final class CallCounters {
      */
     void end(Machine m) {
         addSmapsSizes(m, /* sign= */ 1);
-        for (String name : askedFacts) {
-            if (!isCounted(name)) {
-                continue;
+        for (String name : askedNames) {
+            if (isCounted(name)) {
+                markUnknownIfModelDiffers(name);
             }
-            String value = limits.valueOrUnknown(name, valueOf(name), /* isInSwap= */ false);
-            if (value.equals(RunOutcome.UNKNOWN)) {
-                unknownCounters.add(name);
-            }
+        }
+    }
+
+    private void markUnknownIfModelDiffers(String counter) {
+        // A counter belongs to the call and not to a page, so it is never "in swap".
+        String reported = limits.valueOrUnknown(counter, valueOf(counter), /* isInSwap= */ false);
+        if (reported.equals(RunOutcome.UNKNOWN)) {
+            unknownCounters.add(counter);
         }
     }
 
@@ -147,7 +151,7 @@ final class CallCounters {
      * call's start and added at its end, so its counter holds the change.
      */
     private void addSmapsSizes(Machine m, int sign) {
-        for (String name : askedFacts) {
+        for (String name : askedNames) {
             SmapsSize size = SmapsSize.named(name);
             if (size != null) {
                 counters.merge(name, sign * size.kilobytesOf(m, MmId.of(mm)), Integer::sum);

@@ -16,9 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Chooses the size of the model's machine ({@link Bounds}) for a test program: how many processes, addresses, page
- * frames and swap slots it has. A larger machine is slower to check, so the machine gets little more than the program
- * can use.
+ * Chooses the size of the model's machine ({@link Bounds}) for one <em>case</em> of a litmus test, which is its program
+ * with a value for each variable. The size says how many processes, addresses, page frames and swap slots there are. A
+ * larger machine is slower to check, so the machine gets little more than the program can use.
  *
  * <p>A <em>design</em> is the implementation under test. Some designs manage <em>dynamic tag storage</em>: page frames
  * that hold the tags of other frames, and can hold data while they are not needed for tags.
@@ -39,18 +39,17 @@ final class CaseBounds {
     private CaseBounds() {}
 
     /**
-     * The simplest machine on which the design can run the program. It has contpte (arm64's contiguous PTEs) in two
-     * cases: the program has large folios and the design allows contpte, or the design cannot run without it.
+     * The simplest machine on which the design can run the program. The machine has contpte (arm64's contiguous PTEs)
+     * if the program has large folios, unless the design demands otherwise.
      */
     static Bounds fitting(Program program, Design design) throws UnsupportedByModel {
         Bounds basic = basicBounds(program, design);
         Bounds withoutContpte = design.managesTagStorage() ? withTagStorage(basic) : basic;
         Bounds withContpte = withoutContpte.withCont(CONT_PTES);
         boolean hasLargeFolios = basic.order() > 0;
-        if (hasLargeFolios) {
-            return canRun(design, withContpte) ? withContpte : withoutContpte;
-        }
-        return canRun(design, withoutContpte) ? withoutContpte : withContpte;
+        Bounds preferred = hasLargeFolios ? withContpte : withoutContpte;
+        Bounds fallback = hasLargeFolios ? withoutContpte : withContpte;
+        return canRun(design, preferred) ? preferred : fallback;
     }
 
     private static boolean canRun(Design design, Bounds bounds) {
@@ -67,8 +66,8 @@ final class CaseBounds {
         }
         int addresses = Math.min(Va.MAX, demand.addresses + addressesForOverlappingMremap(program, order));
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
-        // As in a real page, the number of granules (the units that have a tag) is a power of two. Round up: 5 gives 8.
-        int granules = Integer.highestOneBit(2 * demand.granules - 1);
+        // As in a real page, the number of granules (the units that have a tag) is a power of two.
+        int granules = roundUpToPowerOfTwo(demand.granules);
         return new Bounds(
                 demand.processes,
                 addresses,
@@ -85,6 +84,10 @@ final class CaseBounds {
                 /* regions= */ List.of());
     }
 
+    private static int roundUpToPowerOfTwo(int number) {
+        return Integer.highestOneBit(2 * number - 1);
+    }
+
     /** The page frames that one NUMA node needs to hold all pages of the program. */
     private static int framesPerNode(ProgramDemand demand) {
         int order = demand.order;
@@ -95,9 +98,11 @@ final class CaseBounds {
         int copies = hasMidSizeFolios ? demand.processes + 1 : demand.processes;
         int folioPages = 1 << order;
         int folios = (demand.mappedPages + folioPages - 1) / folioPages; // rounded up
+        // The spare folios serve, for example, as the destination of a migration.
+        int framesNeeded = (folios * copies + demand.spareFolios) * folioPages;
         // The model has at most Pfn.MAX frames. Few programs copy every page, so that maximum rarely matters. A program
         // that does run out of frames is skipped.
-        return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) * folioPages);
+        return Math.min(Pfn.MAX / NODES, framesNeeded);
     }
 
     /**

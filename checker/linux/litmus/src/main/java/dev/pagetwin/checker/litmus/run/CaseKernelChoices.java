@@ -12,12 +12,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Answers the model's questions about how Linux behaves, during one run of a litmus test (a short program of system
- * calls). The model asks wherever it has to select the operations of the specification that Linux would run for a call.
- * The answers follow the default behaviour of Linux 6.12 or 7.3.
+ * Answers the model's questions about how Linux behaves, during one run of a <em>case</em>: a litmus test (a short
+ * program of system calls) with a value for each of its variables. The model asks wherever it has to select the
+ * operations of the specification that Linux would run for a call. The answers follow the default behaviour of Linux
+ * 6.12 or 7.3.
  */
 final class CaseKernelChoices implements KernelChoices {
-    /** Picks one of several options for this run, and schedules further runs for the others. */
+    /**
+     * Picks one of several options for this run, and schedules further runs for the others. It also counts the picks
+     * that preempt a thread, but no pick in this class does that.
+     */
     private final Decisions decisions;
 
     /** The test's first line, which holds settings such as the swap device. */
