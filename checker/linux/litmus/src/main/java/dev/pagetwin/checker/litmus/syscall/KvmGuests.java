@@ -26,7 +26,7 @@ final class KvmGuests {
     static final Rule REFUSAL = Rule.checkingObservation(Rule.ALWAYS, KvmGuests::refusal)
             .definedOnlyIf(KvmGuests::setupAllowsGuest)
             .definedOnlyIf(Rule::isNotHugetlb)
-            .definedOnlyIf(Rule::hasNoCauseToFail);
+            .definedOnlyIf(Rule::hasNoInjectedFailureOrLimit);
 
     private KvmGuests() {}
 

@@ -107,7 +107,7 @@ record Rule(
     }
 
     /** Whether the call runs without an injected allocation failure, a memory cgroup limit and injected I/O errors. */
-    static boolean hasNoCauseToFail(Memory memory, Call call) {
+    static boolean hasNoInjectedFailureOrLimit(Memory memory, Call call) {
         return hasNoInjectedFailure(memory, call)
                 && !memory.setup().has(Arg.LIMIT)
                 && !memory.setup().has(Arg.IO_ERRORS);

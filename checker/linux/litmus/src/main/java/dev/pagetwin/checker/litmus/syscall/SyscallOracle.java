@@ -108,7 +108,7 @@ public record SyscallOracle(List<Memory> states) {
      * memory limit, or in a race with a truncation. Even then it must never return wrong contents.
      */
     private static boolean mayFail(Memory memory, Step step, Call call) {
-        if (!Rule.hasNoCauseToFail(memory, call)) {
+        if (!Rule.hasNoInjectedFailureOrLimit(memory, call)) {
             return true;
         }
         return step.isRace() && step.calls().stream().anyMatch(other -> other.type() == CallType.TRUNCATE);

@@ -26,7 +26,7 @@ final class TagRanges {
 
     /** Reads or writes the tags of a range in one request. Only requests that meet all these conditions are covered. */
     static final Rule COPY = Rule.checkingObservation(Rule.ALWAYS, TagRanges::copy)
-            .definedOnlyIf(Rule::hasNoCauseToFail)
+            .definedOnlyIf(Rule::hasNoInjectedFailureOrLimit)
             .definedOnlyIf(
                     (memory, call) -> call.len() <= MAX_PAGES && !memory.isUnchecked() && !forcesHugetlb(memory, call))
             .definedOnlyIf((memory, call) -> !call.has(Arg.CUT) || !memory.usesHugetlb())

@@ -151,6 +151,6 @@ public final class ThreadAbi {
 
     /** The rule for a call that changes no memory, and whose result {@code judge} checks. */
     private static Rule judgingResult(Rule.Judge judge) {
-        return Rule.checkingObservation(Rule.ALWAYS, judge).definedOnlyIf(Rule::hasNoCauseToFail);
+        return Rule.checkingObservation(Rule.ALWAYS, judge).definedOnlyIf(Rule::hasNoInjectedFailureOrLimit);
     }
 }

@@ -69,7 +69,7 @@ public final class FeatureProbe {
     private static Probed probeAll(Runner runner) {
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").allText().strip();
-        boolean countsSlabsExactly = vm.read(LeakCounter.SLAB_DEBUGGING).allText().startsWith("1");
+        boolean countsSlabsExactly = vm.read(LeakCounter.RED_ZONE_FILE).allText().startsWith("1");
         // The loop below fills in the missing features.
         Capabilities found =
                 new Capabilities(release, vm.pageSize(), /* missing= */ new TreeMap<>(), countsSlabsExactly);

@@ -42,7 +42,7 @@ public final class GuestLimitNotes {
             skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
         }
         kernel.missing()
-                .forEach((feature, reason) -> skips.add(new UnmetNeeds(feature.text(), List.of(reason.text()))));
+                .forEach((feature, reason) -> skips.add(new UnmetNeeds(feature.name(), List.of(reason.text()))));
         skips.forEach(summary::add);
         Map<String, List<String>> testsByReason = new LinkedHashMap<>();
         for (UnmetNeeds skip : skips) {

@@ -145,7 +145,7 @@ public final class Judge {
             return false;
         }
         String counterName = failure.subject();
-        return LeakCounter.mayDriftForAFewRuns(counterName) && unshrunk.reproduceOn(patched) == null;
+        return LeakCounter.needsRepetitionByName(counterName) && unshrunk.reproduceOn(patched) == null;
     }
 
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */

@@ -113,7 +113,7 @@ final class NearbyPrograms {
     private Set<Call> callsToAdd() {
         Set<Call> calls = new LinkedHashSet<>(program.calls());
         // These calls, which the search uses too, bring a folio into a new state. An example is mprotect to read-only.
-        CallTable.builders().forEach(builder -> calls.add(builder.call()));
+        CallTable.stateChangingCalls().forEach(builder -> calls.add(builder.call()));
         // The table has a row for every type of call.
         CallTable.rows().forEach(row -> calls.add(Call.of(row.type())));
         calls.removeIf(call ->

@@ -48,7 +48,7 @@ public sealed interface ComparisonEvidence extends Evidence {
 
         @Override
         public String test() {
-            return "lost " + feature.text();
+            return "lost " + feature.name();
         }
 
         @Override
@@ -70,7 +70,7 @@ public sealed interface ComparisonEvidence extends Evidence {
 
         @Override
         public String test() {
-            return (wasForbidden() ? "dropped refusal of " : "") + feature.text();
+            return (wasForbidden() ? "dropped refusal of " : "") + feature.name();
         }
 
         @Override

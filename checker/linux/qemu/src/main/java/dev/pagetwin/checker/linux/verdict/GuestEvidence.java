@@ -133,7 +133,7 @@ public sealed interface GuestEvidence extends Evidence {
             for (Feature feature : possiblyMissing) {
                 Capabilities.Reason reason = kernel.missing().get(feature);
                 if (reason != null && reason.cause() == Capabilities.Reason.Cause.UNFINISHED) {
-                    return "the probe of " + feature.text() + " did not complete: " + reason;
+                    return "the probe of " + feature.name() + " did not complete: " + reason;
                 }
             }
             if (!hasSwapDevice()) {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>{@code needs}: a kernel {@link Feature}, such as userfaultfd, without which the call cannot be made;
  *   <li>{@code probe}: a feature that is only detected. The call is made even without it, but may then do nothing;
- *   <li>{@code builds}: a way in which the call changes a folio's state: see {@link Builder};
+ *   <li>{@code builds}: a way in which the call changes a folio's state: see {@link StateChangingCall};
  *   <li>{@code after}: the calls that must come first, so that this call succeeds.
  * </ul>
  *
@@ -36,7 +36,7 @@ public final class CallTable {
     private final List<CallRow> rows = new ArrayList<>();
     private final List<Feature> features = new ArrayList<>(Feature.NEEDED_BY_ARGUMENTS);
     private final Map<String, Set<CallType>> callsByFeature = new HashMap<>();
-    private final List<Builder> stateChangingCalls = new ArrayList<>();
+    private final List<StateChangingCall> stateChangingCalls = new ArrayList<>();
     private final Map<CallType, Program> preconditions = new EnumMap<>(CallType.class);
 
     /** The part of a folio that a call is applied to. {@code HEAD}, {@code MIDDLE} and {@code TAIL} are one page. */
@@ -58,7 +58,7 @@ public final class CallTable {
      * line {@code builds whole prot=ro} below {@code mprotect} makes the whole folio read-only. The search fills in the
      * call's process and addresses.
      */
-    public record Builder(Call call, Part part) {}
+    public record StateChangingCall(Call call, Part part) {}
 
     private CallTable() {}
 
@@ -137,7 +137,7 @@ public final class CallTable {
     private void addStateChangingCall(CallType type, String text) {
         String part = firstWord(text);
         Call call = Call.parse(type.text() + text.substring(part.length()));
-        stateChangingCalls.add(new Builder(call, Part.valueOf(part.toUpperCase(Locale.ROOT))));
+        stateChangingCalls.add(new StateChangingCall(call, Part.valueOf(part.toUpperCase(Locale.ROOT))));
     }
 
     private static String firstWord(String text) {
@@ -157,7 +157,7 @@ public final class CallTable {
         return TABLE.rows.get(type.ordinal());
     }
 
-    public static List<Builder> builders() {
+    public static List<StateChangingCall> stateChangingCalls() {
         return List.copyOf(TABLE.stateChangingCalls);
     }
 
@@ -171,7 +171,7 @@ public final class CallTable {
 
     /** Whether a call needs a feature, whatever its arguments. */
     public static boolean needs(CallType type, Feature feature) {
-        return TABLE.callsByFeature.getOrDefault(feature.text(), Set.of()).contains(type);
+        return TABLE.callsByFeature.getOrDefault(feature.name(), Set.of()).contains(type);
     }
 
     /** The program from a call's {@code after} line. Empty if a mapped anonymous page is all that the call needs. */

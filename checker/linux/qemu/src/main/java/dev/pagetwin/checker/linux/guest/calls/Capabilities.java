@@ -102,7 +102,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** A missing feature that a call needs, or null. */
     public @Nullable Feature missingFeatureFor(Call setup, Call call) {
-        Feature.Use use = new Feature.Use(setup, call, pmdOrder());
+        Feature.CallInProgram use = new Feature.CallInProgram(setup, call, pmdOrder());
         for (Feature feature : missing.keySet()) {
             if (feature.neededBy(use)) {
                 return feature;

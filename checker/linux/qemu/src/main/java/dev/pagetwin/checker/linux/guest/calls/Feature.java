@@ -17,13 +17,13 @@ import java.util.stream.Stream;
  * <p>This class defines the features that only certain argument values need. For example, only calls with
  * {@code mte=yes} need {@link #MTE}. If a call needs a feature whatever its arguments are, {@link CallTable} says so.
  *
- * @param text the feature's name, as the user sees it
+ * @param name the feature's name, as the user sees it
  * @param probe the text of the probe. It may contain {@code CONT} and {@code PMD}, which stand for the folio orders of
  *     a contpte block and of a PMD, and {@code HUGE}, which stands for the number of pages in a PMD
  * @param counter a counter in {@code /proc/vmstat} that the probe must raise; empty if the probe only has to succeed
- * @param needed tells whether the arguments of a call need the feature
+ * @param neededByArguments tells whether the arguments of a call need the feature
  */
-public record Feature(String text, String probe, String counter, Predicate<Use> needed) implements Comparable<Feature> {
+public record Feature(String name, String probe, String counter, Predicate<CallInProgram> neededByArguments) implements Comparable<Feature> {
     // swap=one-slot is a zram with a single slot, and swap=tiny is a loop device that is soon full.
     public static final Feature ZRAM =
             of("swap on zram", "setup swap=zram; mmap", whenOneOf(Arg.SWAP, "zram", "one-slot"));
@@ -119,7 +119,7 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
             TWO_CPUS);
 
     /** A call that may need a feature, together with the setup of its program and the kernel's PMD order. */
-    record Use(Call setup, Call call, int pmdOrder) {
+    record CallInProgram(Call setup, Call call, int pmdOrder) {
         /** Whether this argument of the call asks for a large folio that is smaller than a PMD. */
         boolean belowPmd(Arg orderArgument) {
             return call.has(orderArgument) && call.get(orderArgument) < pmdOrder;
@@ -142,7 +142,7 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
         return new Feature(name, probe, counter, use -> false);
     }
 
-    private static Feature of(String text, String probe, Predicate<Use> needed) {
+    private static Feature of(String text, String probe, Predicate<CallInProgram> needed) {
         return new Feature(text, probe, /* counter= */ "", needed);
     }
 
@@ -153,13 +153,13 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
      */
     public static Feature named(String text) {
         return CallTable.features().stream()
-                .filter(feature -> feature.text.equals(text))
+                .filter(feature -> feature.name.equals(text))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("found " + text + ", expected a feature such as mTHP"));
     }
 
-    boolean neededBy(Use use) {
-        return needed.test(use) || CallTable.needs(use.call().type(), this);
+    boolean neededBy(CallInProgram use) {
+        return neededByArguments.test(use) || CallTable.needs(use.call().type(), this);
     }
 
     @Override
@@ -169,16 +169,16 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
 
     @Override
     public String toString() {
-        return text;
+        return name;
     }
 
     /** Matches the calls in which this argument differs from its default. */
-    private static Predicate<Use> whenSet(Arg arg) {
+    private static Predicate<CallInProgram> whenSet(Arg arg) {
         return use -> use.call().has(arg);
     }
 
     /** Matches the calls in which this argument has one of these values. */
-    private static Predicate<Use> whenOneOf(Arg arg, String... words) {
+    private static Predicate<CallInProgram> whenOneOf(Arg arg, String... words) {
         return use -> use.call().type().takes(arg)
                 && Stream.of(words).anyMatch(word -> use.call().is(arg, word));
     }

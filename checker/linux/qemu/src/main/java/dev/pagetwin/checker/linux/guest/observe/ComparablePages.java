@@ -32,7 +32,7 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         ComparablePages facts = new ComparablePages(new TreeMap<>(), new TreeMap<>());
         for (int number = after + 1; number <= program.calls().size(); number++) {
             for (PageState page : PageState.of(program, trace, number)) {
-                facts.visible.put(page.mm() + " " + page.page(), page.comparableFacts());
+                facts.visible.put(page.mm() + " " + page.page(), page.comparableLines());
             }
             // The plugin's snapshot of the kernel after this call.
             GuestState state = trace.states().get(number);

@@ -20,7 +20,7 @@ final class CounterNames {
             if (counter.name().equals(name)) {
                 return counter;
             }
-            if (CounterSums.nameOfFall(counter.quantity()).equals(name)) {
+            if (CounterSums.nameOfDecrease(counter.quantity()).equals(name)) {
                 return counter.reversed();
             }
         }

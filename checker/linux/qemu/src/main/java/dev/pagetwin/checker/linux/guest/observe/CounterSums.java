@@ -39,7 +39,7 @@ final class CounterSums {
     private static final String RESERVATIONS = "hugetlb reservations";
 
     /** For these counters, a decrease is named with the kernel's own term, rather than with {@link #DECREMENTS}. */
-    static final Map<String, String> NAMED_FALLS =
+    static final Map<String, String> NAMED_DECREASES =
             Map.of(COMMITTED, "uncharges of " + COMMITTED, RESERVATIONS, "releases of " + RESERVATIONS);
 
     /**
@@ -51,8 +51,8 @@ final class CounterSums {
 
     private CounterSums() {}
 
-    static String nameOfFall(String quantity) {
-        return NAMED_FALLS.getOrDefault(quantity, DECREMENTS + quantity);
+    static String nameOfDecrease(String quantity) {
+        return NAMED_DECREASES.getOrDefault(quantity, DECREMENTS + quantity);
     }
 
     /** Returns the counters. Those that identify a leak best come first. {@code pageSize} is in bytes. */

@@ -19,7 +19,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
      * A file that holds 1 if the slab caches have red zones. Red zones disable the per-CPU caches, which makes object
      * counts exact.
      */
-    public static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
+    public static final String RED_ZONE_FILE = "/sys/kernel/slab/kmalloc-128/red_zone";
 
     private static final int GRANULE_BYTES = 16;
 
@@ -91,7 +91,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /** {@link #needsRepetition} for the leak counter with this name. An unknown counter is assumed to need it. */
-    public static boolean mayDriftForAFewRuns(String name) {
+    public static boolean needsRepetitionByName(String name) {
         // Any page size will do: it affects the paths of a counter's files, but not the counter's type.
         Optional<LeakCounter> counter = named(name, CounterCatalog.SMALLEST_PAGE_SIZE);
         return counter.isEmpty() || counter.get().needsRepetition();
@@ -99,7 +99,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
 
     /** The name under which a drift is reported, such as {@code swap slots} or {@code decrements of swap slots}. */
     public String name() {
-        return direction == Direction.UP ? quantity : CounterSums.nameOfFall(quantity);
+        return direction == Direction.UP ? quantity : CounterSums.nameOfDecrease(quantity);
     }
 
     /** The leak counter for the other direction. */
@@ -117,7 +117,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return switch (direction) {
             case UP -> isDefinedInCounterSums();
             // Only the decreases with a name of their own, such as "releases of hugetlb reservations".
-            case DOWN -> CounterSums.NAMED_FALLS.containsKey(quantity);
+            case DOWN -> CounterSums.NAMED_DECREASES.containsKey(quantity);
         };
     }
 

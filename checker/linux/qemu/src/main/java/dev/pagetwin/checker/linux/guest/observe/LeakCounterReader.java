@@ -23,7 +23,7 @@ final class LeakCounterReader {
     static Map<LeakCounter, Long> read(CounterCatalog catalog, CounterFiles files) {
         // Slab counts are exact only with slab debugging. The setting's file holds a bare number, whose key is empty.
         // If the file is missing, slab debugging is assumed to be on.
-        boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
+        boolean countsSlabs = files.entries(LeakCounter.RED_ZONE_FILE).getOrDefault("", 1L) != 0;
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
         Map<LeakCounter, Long> values = new LinkedHashMap<>();
         for (LeakCounter counter : catalog.sums()) {

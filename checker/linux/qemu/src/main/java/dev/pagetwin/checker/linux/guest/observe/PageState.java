@@ -125,7 +125,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * Describes this page in lines, such as {@code PTE write yes}. Of the page flags, only those that depend neither on
      * LRU ageing nor on I/O are included.
      */
-    Set<String> comparableFacts() {
+    Set<String> comparableLines() {
         Set<String> lines = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
         PTE.facts(pte).forEach((name, value) -> lines.add("PTE " + name + " " + value));
         PAGEMAP.facts(pagemap).forEach((name, value) -> lines.add("pagemap " + name + " " + value));

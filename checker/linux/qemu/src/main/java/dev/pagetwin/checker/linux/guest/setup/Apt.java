@@ -38,7 +38,7 @@ final class Apt {
     record PackageVersion(String name, String version) {}
 
     /** One download: a summary line for the user, the number of packages, and their total size. */
-    record Fetched(String line, int packages, long bytes) {}
+    record Fetched(String summary, int packages, long bytes) {}
 
     /** Picks the files that are worth keeping from unpacked packages, and puts them into the directory {@code to}. */
     @FunctionalInterface
@@ -121,7 +121,7 @@ final class Apt {
 
     /** These packages and their transitive dependencies. */
     List<PackageVersion> withDependencies(List<String> names) {
-        return AptOutput.installedPackages(commands.simulateInstall(names));
+        return AptOutput.packagesToInstall(commands.simulateInstall(names));
     }
 
     /**

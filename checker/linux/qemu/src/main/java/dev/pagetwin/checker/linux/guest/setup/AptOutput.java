@@ -21,7 +21,7 @@ final class AptOutput {
     }
 
     /** The packages in the output of {@code apt-get -s install}, which simulates an install. */
-    static List<PackageVersion> installedPackages(String output) {
+    static List<PackageVersion> packagesToInstall(String output) {
         return packagesIn(output, INSTALLED_PACKAGE);
     }
 

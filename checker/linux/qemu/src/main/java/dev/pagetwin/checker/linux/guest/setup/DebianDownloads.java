@@ -69,7 +69,7 @@ final class DebianDownloads {
 
     void report(String label, Apt.Fetched download) {
         fetched.add(download);
-        log.accept(label + ": " + download.line());
+        log.accept(label + ": " + download.summary());
     }
 
     void reportTotal() {

@@ -39,7 +39,7 @@ final class Codec {
     private static final RecordFormat FORMAT = new RecordFormat(new GsonBuilder()
             .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
             .registerTypeAdapter(Call.class, asText(Call::toString, Call::parse))
-            .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
+            .registerTypeAdapter(Feature.class, asText(Feature::name, Feature::named))
             .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
             .registerTypeAdapter(BitSet.class, asText(Codec::toRunLengths, Codec::fromRunLengths))
             .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))

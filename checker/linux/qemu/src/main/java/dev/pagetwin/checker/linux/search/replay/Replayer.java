@@ -79,7 +79,7 @@ public record Replayer(Runner runner, @Nullable Runner unpatchedRunner, Capabili
         for (Program program : cex.finding().programs()) {
             Feature missing = features.missingFeatureFor(program);
             if (missing != null) {
-                return missing.text() + ": " + features.missing().get(missing);
+                return missing.name() + ": " + features.missing().get(missing);
             }
         }
         return cex.pageSize() == features.pageSize() ? null : "pages of " + cex.pageSize() / 1024 + " KB";

@@ -36,7 +36,7 @@ final class MoveCatalog {
     /**
      * The few moves with which the search brings pages into new states. The call table names them "builders".
      */
-    static final List<Move> STATE_CHANGING = CallTable.builders().stream()
+    static final List<Move> STATE_CHANGING = CallTable.stateChangingCalls().stream()
             .map(builder -> new Move(
                     builder.call(),
                     builder.part(),

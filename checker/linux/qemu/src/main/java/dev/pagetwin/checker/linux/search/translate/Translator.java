@@ -155,7 +155,7 @@ public final class Translator {
     private static void require(@Nullable Feature feature, Capabilities kernel) throws Untranslatable {
         if (feature != null && !kernel.has(feature)) {
             throw new Untranslatable(
-                    "it needs " + feature.text() + ": " + kernel.missing().get(feature));
+                    "it needs " + feature.name() + ": " + kernel.missing().get(feature));
         }
     }
 }

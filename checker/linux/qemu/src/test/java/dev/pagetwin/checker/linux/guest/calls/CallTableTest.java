@@ -60,14 +60,14 @@ class CallTableTest {
 
     @Test
     void everyFeatureThatIsNeededHasOneDefinedProbe() {
-        assertThat(CallTable.features()).extracting(Feature::text).doesNotHaveDuplicates();
+        assertThat(CallTable.features()).extracting(Feature::name).doesNotHaveDuplicates();
         TABLE.lines()
                 .filter(line -> line.startsWith("  needs "))
                 .forEach(line -> Feature.named(line.split("needs |\\|")[1].strip()));
         for (Feature feature : CallTable.features()) {
             Program probe = Program.parse(
                     new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true).resolve(feature.probe()));
-            assertThat(probe.withoutUndefinedCalls()).as(feature.text()).isEqualTo(probe);
+            assertThat(probe.withoutUndefinedCalls()).as(feature.name()).isEqualTo(probe);
         }
     }
 

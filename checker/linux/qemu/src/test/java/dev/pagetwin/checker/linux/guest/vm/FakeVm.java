@@ -367,7 +367,7 @@ public final class FakeVm implements Vm {
                     case "/proc/kallsyms" -> Long.toHexString(TEXT) + " t zap_one.isra.0\n";
                     case "/proc/sys/kernel/osrelease" -> "0.0.0-fake\n";
                     case "/sys/power/disk" -> "[shutdown] test_resume\n";
-                    case LeakCounter.SLAB_DEBUGGING, "/sys/kernel/slab/reclaimable/reclaim_account" -> "1\n";
+                    case LeakCounter.RED_ZONE_FILE, "/sys/kernel/slab/reclaimable/reclaim_account" -> "1\n";
                     default -> counters(path);
                 });
         return answer.ending(Protocol.Message.READY);

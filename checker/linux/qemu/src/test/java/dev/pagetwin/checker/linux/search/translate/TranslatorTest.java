@@ -64,7 +64,7 @@ class TranslatorTest {
                     } catch (Untranslatable e) {
                         assertThat(e.getMessage())
                                 .as(file.toString())
-                                .containsAnyOf("cannot be caused", Feature.THP.text());
+                                .containsAnyOf("cannot be caused", Feature.THP.name());
                     }
                 }
             }

@@ -89,7 +89,7 @@ class ShortReproducerTest {
             KernelCex cex = KernelCex.parse("a.cex", new KernelCex("6.12", 4096, "none", finding).print());
 
             assertThat(of(cex).source())
-                    .containsSubsequence("in_child(1)", "counter(\"" + LeakCounter.SLAB_DEBUGGING, "report(!warned())");
+                    .containsSubsequence("in_child(1)", "counter(\"" + LeakCounter.RED_ZONE_FILE, "report(!warned())");
             assertThat(CReproducer.of(cex)).contains(".blind_spot = \"the failure needs a read");
         }
     }

@@ -47,11 +47,11 @@ record SlowJob(SlowPath path, List<Program> programs, boolean checksLeaks) imple
         boolean hibernates = outcome.program().calls().contains(HIBERNATE);
         boolean resumed = hibernates && hasResumed(outcome);
         worker.count(Counter.SLOW_PROGRAMS, 1);
-        worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
+        worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.name(), resumed ? 1 : 0);
         if (hibernates) {
             worker.count(
                     CounterGroup.BROKEN_PROMISE,
-                    Feature.HIBERNATION.text(),
+                    Feature.HIBERNATION.name(),
                     outcome.failures().size());
         }
     }

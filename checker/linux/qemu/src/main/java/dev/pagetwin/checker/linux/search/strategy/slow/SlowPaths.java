@@ -87,7 +87,7 @@ public final class SlowPaths implements Source {
     private boolean showsThatKernelCannotResume(SlowJob finished, JobResult result) {
         boolean hibernatedWithoutLeakCheck = finished.path() == SlowPath.HIBERNATION && !finished.checksLeaks();
         // Each successful resume is counted under PROMISE, the group of counters for the kernel's ABI guarantees.
-        long resumesSoFar = corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text());
+        long resumesSoFar = corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.name());
         return hibernatedWithoutLeakCheck && result.failures().isEmpty() && resumesSoFar == 0;
     }
 
