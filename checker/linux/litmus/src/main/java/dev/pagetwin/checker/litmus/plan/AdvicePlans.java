@@ -146,7 +146,7 @@ final class AdvicePlans {
             if (range.mapsWholeFolio(m, folio)) {
                 return usuallyKeep;
             }
-            return Rmap.of(m, folio).ifSeemsSharedElse(usuallyKeep, usuallySplit);
+            return Rmap.of(m, folio).chooseBySharing(usuallyKeep, usuallySplit);
         }));
     }
 

@@ -165,7 +165,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
             // Change the protection up to the first hole, and then fault in the mlocked pages that became writable.
             case MPROTECT ->
-                populating.mprotectThenPopulateLocked(range.forMappedPartUpToHole(
+                populating.mprotectThenPopulateLocked(range.forPagesBeforeFirstHole(
                         part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
             // KSM finds a merged page by its address. So if the range moves, Linux first unmerges its pages.
             case MREMAP ->
@@ -175,9 +175,9 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             // Lock the VMAs up to the first hole, and then fault their pages in if the call asks for that.
             case MLOCK ->
                 sequence(
-                        range.forMappedPartUpToHole(part -> runOp(new Mlock(mm, part.va(), part.len()))),
+                        range.forPagesBeforeFirstHole(part -> runOp(new Mlock(mm, part.va(), part.len()))),
                         populating.populateIfAsked(/* onFailure= */ endCallWith("ENOMEM")));
-            case MUNLOCK -> range.forMappedPartUpToHole(part -> runOp(new Munlock(mm, part.va(), part.len())));
+            case MUNLOCK -> range.forPagesBeforeFirstHole(part -> runOp(new Munlock(mm, part.va(), part.len())));
             // The number of pages in locked VMAs, as VmLck in /proc/pid/status.
             case VMLCK -> withState(m -> endCallWith(m.mm(mm).vmas().count(Vma::locked)));
             case FORK -> VmaPlans.fork(mm, MmId.of(call.get(Arg.CHILD)));

@@ -94,7 +94,7 @@ record MovePagesPlans(PageRange range, int node, boolean onlyExclusive) {
                 return moveUnlessOnNode;
             }
             // With onlyExclusive, Linux usually also skips a folio that it considers shared.
-            return Rmap.of(m, folio).ifSeemsSharedElse(/* shared= */ preferSkip, /* exclusive= */ moveUnlessOnNode);
+            return Rmap.of(m, folio).chooseBySharing(/* shared= */ preferSkip, /* exclusive= */ moveUnlessOnNode);
         });
     }
 

@@ -116,7 +116,7 @@ record PageRange(MmId mm, Va va, int len) {
     }
 
     /** Runs a plan on the pages before the first hole, as mprotect(2) does. A hole ends the call with ENOMEM. */
-    Plan forMappedPartUpToHole(Function<PageRange, Plan> plan) {
+    Plan forPagesBeforeFirstHole(Function<PageRange, Plan> plan) {
         return forEachPart(vma -> false, plan, endCallWith("ENOMEM"));
     }
 

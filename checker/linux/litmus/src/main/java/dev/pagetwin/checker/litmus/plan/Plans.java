@@ -231,7 +231,7 @@ final class Plans {
      * the difference affects are reported as unknown.
      */
     static Plan recordModelLimit(PlanLimit limit) {
-        return (m, kernel) -> List.of(new PlanMove(List.of(Remark.meeting(limit)), /* op= */ null, DO_NOTHING));
+        return (m, kernel) -> List.of(new PlanMove(List.of(Remark.ofLimit(limit)), /* op= */ null, DO_NOTHING));
     }
 
     /** Ends the whole call, because the model cannot express what Linux does here. */

@@ -38,7 +38,7 @@ import java.util.List;
 record PopulatePlans(Call call, PageRange range, FolioSizes sizes) {
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
-        return range.forMappedPartUpToHole(part -> part.forEachPage(va -> populatePage(va, write)));
+        return range.forPagesBeforeFirstHole(part -> part.forEachPage(va -> populatePage(va, write)));
     }
 
     /** Faults in one page for {@link #populate}. A failed allocation or a signal becomes an error. */

@@ -21,7 +21,7 @@ public record Remark(Kind kind, String value, @Nullable PlanLimit limit) {
     }
 
     /** The remark that the call meets a limit. */
-    static Remark meeting(PlanLimit limit) {
+    static Remark ofLimit(PlanLimit limit) {
         return new Remark(Kind.LIMIT, "", limit);
     }
 

@@ -74,7 +74,7 @@ record Rmap(Pfn head, int pages) {
      * {@link #isShared}. Linux 6.12 only estimates: the folio seems shared if it has more mappings than pages, or if
      * its first page has several mappings.
      */
-    Plan ifSeemsSharedElse(Plan shared, Plan exclusive) {
+    Plan chooseBySharing(Plan shared, Plan exclusive) {
         return withState(m -> {
             boolean isSharedOn612 = addresses(m).size() > pages || m.mappings(head) > 1;
             boolean isSharedOn73 = isShared(m);
@@ -147,7 +147,7 @@ record Rmap(Pfn head, int pages) {
 
     /**
      * As {@link #walk}, but stops after the first address for which {@code endsWalk} holds. The order of the walk then
-     * matters, so the plan explores every order that {@link WalkOrder} allows.
+     * matters, so the plan explores every order that {@link RmapWalkOrders} allows.
      */
     Plan walkUntil(BiPredicate<Machine, Address> endsWalk, BiFunction<MmId, Va, Plan> plan) {
         return withState(m -> {
@@ -156,7 +156,7 @@ record Rmap(Pfn head, int pages) {
                 return visit(addresses, plan);
             }
             boolean isLarge = pages > 1;
-            WalkOrder orders = WalkOrder.of(m, addresses, address -> endsWalk.test(m, address), isLarge);
+            RmapWalkOrders orders = RmapWalkOrders.of(m, addresses, address -> endsWalk.test(m, address), isLarge);
             List<Plan> walks = orders.possibleWalks().stream()
                     .map(walk -> visit(walk, plan))
                     .toList();

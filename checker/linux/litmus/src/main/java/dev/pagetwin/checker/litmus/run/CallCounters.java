@@ -31,14 +31,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class CallCounters {
     // The names of the counters. A name with "vmstat." is a counter of /proc/vmstat.
     static final String PAGES_WRITTEN = "vmstat.pswpout";
-    static final String ZEROES_SWAPPED = "vmstat.swpout_zero";
+    static final String ZERO_FILLED_PAGES_SWAPPED = "vmstat.swpout_zero";
     private static final String PAGES_READ = "vmstat.pswpin";
     private static final String PAGES_MIGRATED = "vmstat.pgmigrate_success";
     static final String FAULTS = "faults";
     private static final String COPIES = "copies";
     private static final String PAGES_REUSED = "vmstat.pgreuse";
     private static final Set<String> COUNTERS =
-            Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS, COPIES, PAGES_REUSED);
+            Set.of(PAGES_WRITTEN, ZERO_FILLED_PAGES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS, COPIES, PAGES_REUSED);
 
     /** The calling process. */
     private final int mm;
@@ -81,7 +81,7 @@ final class CallCounters {
     void count(Op op, Machine before, Machine after) {
         // If no swap entry is left, Writeback frees the slot and writes nothing. That does not count.
         if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
-            String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN;
+            String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZERO_FILLED_PAGES_SWAPPED : PAGES_WRITTEN;
             countFolio(counter, before, write.page());
         } else if (op instanceof Migrate.Move move) {
             countFolio(PAGES_MIGRATED, before, move.page());

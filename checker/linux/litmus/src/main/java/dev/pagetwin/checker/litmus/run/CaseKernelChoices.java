@@ -88,7 +88,7 @@ final class CaseKernelChoices implements KernelChoices {
     }
 
     /** Sets whether an allocation may be made to fail from now on. */
-    void allowFailure(boolean allowed) {
+    void setInjectsFailure(boolean allowed) {
         injectsFailure = allowed;
     }
 

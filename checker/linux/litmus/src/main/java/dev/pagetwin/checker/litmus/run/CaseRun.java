@@ -117,7 +117,7 @@ final class CaseRun {
         }
         // A test marks one call with fail-nth=* to have its allocations fail. At most one fails in each run.
         int callWithFailNthStar = testCase.sweptFailureCall();
-        kernelChoices.allowFailure(thread.callIndex == callWithFailNthStar && !recorder.hasInjectedFailure());
+        kernelChoices.setInjectsFailure(thread.callIndex == callWithFailNthStar && !recorder.hasInjectedFailure());
         return callOf(thread).possibleMoves(models.machine());
     }
 

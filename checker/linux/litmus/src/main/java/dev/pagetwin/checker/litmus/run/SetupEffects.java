@@ -36,7 +36,7 @@ final class SetupEffects {
     /** Takes note of a call that has ended. */
     void add(CallCounters counters, Machine m) {
         hasWrittenToSwap |= counters.hasCounted(CallCounters.PAGES_WRITTEN);
-        hasSwappedZeroes |= counters.hasCounted(CallCounters.ZEROES_SWAPPED);
+        hasSwappedZeroes |= counters.hasCounted(CallCounters.ZERO_FILLED_PAGES_SWAPPED);
         hasLargeFolio |= m.folios().any(Folio::large);
     }
 

@@ -27,7 +27,7 @@ import java.util.function.Predicate;
  *     walk
  * @param isLarge whether the folio has several pages
  */
-record WalkOrder(List<List<VmaVisit>> visitsByProcess, boolean isLarge) {
+record RmapWalkOrders(List<List<VmaVisit>> visitsByProcess, boolean isLarge) {
     /** The addresses that the walk visits in one VMA, and whether the last of them ends the walk. */
     private record VmaVisit(PageRange vma, List<Address> addresses, boolean endsWalk) {}
 
@@ -37,7 +37,7 @@ record WalkOrder(List<List<VmaVisit>> visitsByProcess, boolean isLarge) {
     record VmaKey(PageRange vma, boolean endsWalk) {}
 
     /** Groups the addresses that map a folio by process and by VMA. */
-    static WalkOrder of(Machine m, List<Address> addresses, Predicate<Address> endsWalk, boolean isLarge) {
+    static RmapWalkOrders of(Machine m, List<Address> addresses, Predicate<Address> endsWalk, boolean isLarge) {
         List<List<VmaVisit>> visitsByProcess = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             List<Address> addressesOfProcess = addresses.stream()
@@ -46,7 +46,7 @@ record WalkOrder(List<List<VmaVisit>> visitsByProcess, boolean isLarge) {
                     .toList();
             visitsByProcess.add(groupByVma(m, upToAndIncluding(endsWalk, addressesOfProcess), endsWalk));
         }
-        return new WalkOrder(visitsByProcess, isLarge);
+        return new RmapWalkOrders(visitsByProcess, isLarge);
     }
 
     /** The PFN that an address maps, as a key for sorting. */
