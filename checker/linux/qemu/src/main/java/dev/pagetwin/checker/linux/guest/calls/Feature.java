@@ -23,7 +23,8 @@ import java.util.stream.Stream;
  * @param counter a counter in {@code /proc/vmstat} that the probe must raise; empty if the probe only has to succeed
  * @param neededByArguments tells whether the arguments of a call need the feature
  */
-public record Feature(String name, String probe, String counter, Predicate<CallInProgram> neededByArguments) implements Comparable<Feature> {
+public record Feature(String name, String probe, String counter, Predicate<CallInProgram> neededByArguments)
+        implements Comparable<Feature> {
     // swap=one-slot is a zram with a single slot, and swap=tiny is a loop device that is soon full.
     public static final Feature ZRAM =
             of("swap on zram", "setup swap=zram; mmap", whenOneOf(Arg.SWAP, "zram", "one-slot"));
@@ -142,8 +143,8 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
         return new Feature(name, probe, counter, use -> false);
     }
 
-    private static Feature of(String text, String probe, Predicate<CallInProgram> needed) {
-        return new Feature(text, probe, /* counter= */ "", needed);
+    private static Feature of(String name, String probe, Predicate<CallInProgram> neededByArguments) {
+        return new Feature(name, probe, /* counter= */ "", neededByArguments);
     }
 
     /**
@@ -151,11 +152,11 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
      *
      * @throws IllegalArgumentException if there is no such feature
      */
-    public static Feature named(String text) {
+    public static Feature named(String name) {
         return CallTable.features().stream()
-                .filter(feature -> feature.name.equals(text))
+                .filter(feature -> feature.name.equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("found " + text + ", expected a feature such as mTHP"));
+                .orElseThrow(() -> new IllegalArgumentException("found " + name + ", expected a feature such as mTHP"));
     }
 
     boolean neededBy(CallInProgram use) {
