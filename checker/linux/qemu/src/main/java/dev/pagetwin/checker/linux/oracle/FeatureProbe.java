@@ -17,9 +17,9 @@ import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -59,27 +59,35 @@ public final class FeatureProbe {
      */
     public static Capabilities features(Runner runner) {
         runner.reset(DEFAULT_SETUP);
-        // The probes must not add to the cost and coverage here, since addCachedWork() adds them below.
-        Supplier<Probed> probeWithoutAccounting = () -> runner.withoutAccounting(() -> probeAll(runner));
-        Probed probed = runner.image().cachedPerKernel(Probed.class, probeWithoutAccounting);
+        Probed probed = runner.image().cachedPerKernel(Probed.class, () -> probeAndMeasure(runner));
         runner.addCachedWork(probed.cost(), probed.coverage());
         return probed.features();
     }
 
-    private static Probed probeAll(Runner runner) {
+    /** Probes every feature. The cost and the coverage of the probes go into the result, and not into the runner. */
+    private static Probed probeAndMeasure(Runner runner) {
+        return runner.withoutAccounting(() -> {
+            // In here, the runner's cost and coverage start from zero.
+            Capabilities features = probeAll(runner);
+            return new Probed(features, runner.cost(), (BitSet) runner.coverage().clone());
+        });
+    }
+
+    private static Capabilities probeAll(Runner runner) {
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").allText().strip();
         boolean countsSlabsExactly = vm.read(LeakCounter.RED_ZONE_FILE).allText().startsWith("1");
-        // The loop below fills in the missing features.
-        Capabilities found =
-                new Capabilities(release, vm.pageSize(), /* missing= */ new TreeMap<>(), countsSlabsExactly);
+        int pageSize = vm.pageSize();
+        Map<Feature, Reason> missing = new TreeMap<>();
         for (Feature feature : CallTable.features()) {
-            Reason reason = whyMissing(found, feature, runner);
+            // A probe may depend on earlier results. For example, it needs a swap device that works.
+            Capabilities knownSoFar = new Capabilities(release, pageSize, missing, countsSlabsExactly);
+            Reason reason = whyMissing(knownSoFar, feature, runner);
             if (reason != null) {
-                found.missing().put(feature, reason);
+                missing.put(feature, reason);
             }
         }
-        return new Probed(found, runner.cost(), (BitSet) runner.coverage().clone());
+        return new Capabilities(release, pageSize, missing, countsSlabsExactly);
     }
 
     /** The probes that work on a kernel. Together they use each of its features. */
@@ -113,84 +121,87 @@ public final class FeatureProbe {
                 : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
     }
 
-    /**
-     * Returns why the kernel lacks a feature, or null if the feature is present. {@code found} holds the results of the
-     * earlier probes.
-     */
-    private static @Nullable Reason whyMissing(Capabilities found, Feature feature, Runner runner) {
+    /** Returns why the kernel lacks a feature, or null if the feature is present. */
+    private static @Nullable Reason whyMissing(Capabilities kernel, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
             String obstacle = runner.image().whyOnlyOneCpu();
             return obstacle == null ? null : Reason.unavailable(obstacle);
         }
         if (feature == Feature.GIGANTIC) {
-            return whyNoGiganticPages(found);
+            return whyNoGiganticPages(kernel);
         }
         if (feature == Feature.HIBERNATION) {
-            return whyNoHibernation(found, runner);
+            return whyNoHibernation(kernel, runner);
         }
-        long pmdSize = (long) found.pageSize() << found.pmdOrder();
+        long pmdSize = (long) kernel.pageSize() << kernel.pmdOrder();
         long pmdMegabytes = pmdSize >> 20;
-        boolean usesPmdSizedPage = feature.probe().contains("PMD");
-        if (usesPmdSizedPage && pmdSize > MAX_HUGE_PAGE_BYTES) {
+        if (usesPmdSizedPage(feature) && pmdSize > MAX_HUGE_PAGE_BYTES) {
             return Reason.unavailable("pages of " + pmdMegabytes + " MB are too large for pagetwin's guest");
         }
-        Program probe = probeProgram(found, feature);
-        if (!found.fitsDisk(probe.setup())) {
+        Program probe = probeProgram(kernel, feature);
+        if (!kernel.fitsDisk(probe.setup())) {
             return Reason.unavailable(
                     "a file of " + pmdMegabytes + " MB is too large for the disk of pagetwin's guest");
         }
         return whyProbeFails(probe, feature.counter(), runner);
     }
 
-    /**
-     * Runs a probe, and returns why its feature is missing, or null if the feature is present.
-     *
-     * @param event the counter in {@code /proc/vmstat} that the probe must raise; empty if there is none
-     */
-    private static @Nullable Reason whyProbeFails(Program probe, String event, Runner runner) {
-        runner.reset(probe.setup());
-        String counterLineBefore = vmstatLine(runner, event);
-        Outcome outcome = runner.runNext(probe, /* profile= */ false);
-        // Call 0 is the setup, which applies the settings.
-        for (int number = 0; number <= probe.calls().size(); number++) {
-            Trace.Completion completion = outcome.trace().completion(number);
-            Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);
-            if (completion == null) {
-                continue;
-            }
-            // Our program in the guest reports a missing /proc/PID/fail-nth as an ENOENT from the call itself.
-            if (call.has(Arg.FAIL_NTH) && completion.seen().result() == Errno.resultOfName("ENOENT")) {
-                return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
-            }
-            Reason refusal = whyRefused(call.type(), completion.seen());
-            if (refusal != null) {
-                return refusal;
-            }
-        }
-        String abandoned = outcome.whyAbandoned();
-        if (abandoned != null) {
-            // The probe has ended early. If the executor (our program in the guest) has reported an error, the feature
-            // counts as missing. Otherwise it counts as present, and the search will report that programs end early.
-            return outcome.trace().executorErrors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
-        }
-        // A probe that crashes the kernel has found the feature; the search will report the crash.
-        boolean canCompareCounter = !outcome.hasCrashed() && !counterLineBefore.isEmpty();
-        if (canCompareCounter && counterLineBefore.equals(vmstatLine(runner, event))) {
-            return new Reason(event + " does not rise", Reason.Cause.NO_EFFECT);
-        }
-        return null;
+    /** Whether the text of a feature's probe has the placeholder for the folio order of a PMD mapping. */
+    private static boolean usesPmdSizedPage(Feature feature) {
+        return feature.probe().contains("PMD");
     }
 
-    /** Returns how a call has failed, or null if it has succeeded. */
-    static @Nullable Reason whyRefused(CallType type, Observation seen) {
+    /**
+     * Runs a probe, and returns why its feature is missing, or null if the feature is present. A bug must not pass for
+     * a missing feature, or the search would avoid it. So the feature counts as present if the probe crashes the
+     * kernel, or ends early without a refusal or an error of the executor, our program in the guest.
+     *
+     * @param counter the counter in {@code /proc/vmstat} that the probe must raise; empty if there is none
+     */
+    private static @Nullable Reason whyProbeFails(Program probe, String counter, Runner runner) {
+        runner.reset(probe.setup());
+        String counterBefore = vmstatLine(runner, counter);
+        Outcome outcome = runner.runNext(probe, /* profile= */ false);
+
+        Reason refusal = firstRefusal(probe, outcome.trace());
+        if (refusal != null) {
+            return refusal;
+        }
+        String whyAbandoned = outcome.whyAbandoned();
+        if (whyAbandoned != null) {
+            boolean hasExecutorFailed = !outcome.trace().executorErrors().isEmpty();
+            return hasExecutorFailed ? new Reason(whyAbandoned, Reason.Cause.UNFINISHED) : null;
+        }
+        boolean canCompareCounter = !outcome.hasCrashed() && !counterBefore.isEmpty();
+        boolean hasNoEffect = canCompareCounter && counterBefore.equals(vmstatLine(runner, counter));
+        return hasNoEffect ? new Reason(counter + " does not rise", Reason.Cause.NO_EFFECT) : null;
+    }
+
+    /** Returns the first refusal of the probe's setup or of one of its calls, or null if there is none. */
+    private static @Nullable Reason firstRefusal(Program probe, Trace trace) {
+        // In a trace, the setup has the number 0, and the calls count from 1.
+        Reason refusal = whyRefused(probe.setup(), trace.completion(0));
+        for (int i = 0; refusal == null && i < probe.calls().size(); i++) {
+            refusal = whyRefused(probe.calls().get(i), trace.completion(i + 1));
+        }
+        return refusal;
+    }
+
+    /** Returns how the kernel has refused a call. Returns null if the call has succeeded, or has not completed. */
+    private static @Nullable Reason whyRefused(Call call, Trace.@Nullable Completion completion) {
+        if (completion == null) {
+            return null;
+        }
+        Observation seen = completion.seen();
+        // The executor reports a missing /proc/PID/fail-nth as an ENOENT from the call itself.
+        if (call.has(Arg.FAIL_NTH) && seen.result() == Errno.resultOfName("ENOENT")) {
+            return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
+        }
+        CallType type = call.type();
         if (seen.result() < 0) {
             String error = Errno.text(seen.result());
-            // EPERM and the like show that a feature is forbidden, except in two cases. The specification lets some
-            // types of call fail at any time. And the setup gets such an error when it writes to a missing file.
-            boolean hasOtherExplanation = type.mayReturnError() || type == CallType.SETUP;
-            boolean forbidden = FORBIDDING_ERRORS.contains(error) && !hasOtherExplanation;
-            return new Reason(
-                    type.text() + " returns " + error, forbidden ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE);
+            Reason.Cause cause = meansForbidden(type, error) ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE;
+            return new Reason(type.text() + " returns " + error, cause);
         }
         if (seen.pages().stream().anyMatch(page -> page.fault() == Observation.Fault.ERROR)) {
             return Reason.unavailable(type.text() + " fails");
@@ -198,39 +209,54 @@ public final class FeatureProbe {
         return null;
     }
 
+    /** Whether an error shows that the kernel has the feature, but forbids its use. */
+    private static boolean meansForbidden(CallType type, String error) {
+        if (type.mayReturnError()) {
+            // The specification lets this call fail at any time, so its error proves nothing.
+            return false;
+        }
+        if (type == CallType.SETUP) {
+            // The setup gets such an error when it writes a setting to a file that does not exist.
+            return false;
+        }
+        return FORBIDDING_ERRORS.contains(error);
+    }
+
     /** Returns why hugetlb pages that span several contiguous PMDs cannot be tested, or null if they can. */
-    private static @Nullable Reason whyNoGiganticPages(Capabilities found) {
-        int giganticOrder = found.pmdOrder() + found.contOrder();
+    private static @Nullable Reason whyNoGiganticPages(Capabilities kernel) {
+        int giganticOrder = kernel.pmdOrder() + kernel.contOrder();
         if (giganticOrder > Arg.HUGETLB.max()) {
             return Reason.unavailable("too large for pagetwin's guest");
         }
-        return found.has(Feature.PMD_HUGETLB) ? null : Reason.unavailable("no hugetlb");
+        return kernel.has(Feature.PMD_HUGETLB) ? null : Reason.unavailable("no hugetlb");
     }
 
     /** Returns why hibernation cannot be tested, or null if it can. */
-    private static @Nullable Reason whyNoHibernation(Capabilities found, Runner runner) {
+    private static @Nullable Reason whyNoHibernation(Capabilities kernel, Runner runner) {
         runner.reset(DEFAULT_SETUP);
         if (!runner.vm().read("/sys/power/disk").allText().contains("test_resume")) {
             return Reason.unavailable("/sys/power/disk does not offer test_resume");
         }
+        // Real hardware loses its tags in hibernation, but QEMU keeps them, so our plugin clears them. That would also
+        // wipe the tags with which KASAN protects the kernel's own memory.
         if (MemoryOptions.checksKernelTags(runner.vm())) {
             return Reason.unavailable("pagetwin would clear KASAN's tags too");
         }
-        if (!found.has(Feature.BRD)) {
+        if (!kernel.has(Feature.BRD)) {
             return Reason.unavailable("no brd for its image");
         }
         boolean hasSnapshots = runner.vm().whyNoSnapshots() == null;
         return hasSnapshots ? null : Reason.unavailable("needs snapshots");
     }
 
-    /** Returns an event's line of {@code /proc/vmstat}; empty if there is none. */
-    private static String vmstatLine(Runner runner, String event) {
-        if (event.isEmpty()) {
+    /** Returns a counter's line of {@code /proc/vmstat}, such as "pswpout 12"; empty if there is none. */
+    private static String vmstatLine(Runner runner, String counter) {
+        if (counter.isEmpty()) {
             return "";
         }
         // Reading this file folds the per-CPU counts into /proc/vmstat.
         runner.vm().read("/proc/sys/vm/stat_refresh");
         String vmstat = runner.vm().read("/proc/vmstat").allText();
-        return vmstat.lines().filter(line -> line.startsWith(event + " ")).collect(Collectors.joining());
+        return vmstat.lines().filter(line -> line.startsWith(counter + " ")).collect(Collectors.joining());
     }
 }

@@ -28,13 +28,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * call.
  *
  * <p>{@link StateAbstraction} translates the kernel's state into a {@link Machine}, a state of the specification. So
- * the same invariants run here as on the states of the model. An invariant is checked at many <i>places</i>, such as
- * frames or addresses. It records in a {@link Checks} object how many places it applied to, and where it is broken.
+ * the same invariants run here as on the states of the model.
+ *
+ * <p>An invariant writes its result into a {@link Checks} object: how often it applied, and where it is broken. For
+ * example, an invariant about mapped frames applies 12 times if 12 frames are mapped.
  */
 final class InvariantChecker {
-    /** The invariants that can be checked on a real kernel's state. */
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
-            .filter(property -> StateChecks.PART_BY_INVARIANT.containsKey(property.name()))
+            .filter(invariant -> canCheckOnRealKernel(invariant.name()))
             .toList();
 
     /**
@@ -42,13 +43,13 @@ final class InvariantChecker {
      * makes every frame a folio of its own. So each PMD mapping is translated into a small machine of its own.
      */
     private static final Invariant PMD_MAPS_ONE_FOLIO = INVARIANTS.stream()
-            .filter(property -> property.name().equals("PmdMapsOneFolio"))
+            .filter(invariant -> invariant.name().equals("PmdMapsOneFolio"))
             .findFirst()
             .orElseThrow();
 
-    /** The rules for contpte blocks that can be checked on a real kernel's state. See {@link #checkContpteBlocks}. */
-    private static final List<Monitor> MONITORS = Monitors.ALL.stream()
-            .filter(property -> StateChecks.PART_BY_INVARIANT.containsKey(property.name()))
+    /** The rules for contpte blocks, the runs of PTEs with Arm's contiguous bit. */
+    private static final List<Monitor> CONTPTE_RULES = Monitors.ALL.stream()
+            .filter(rule -> canCheckOnRealKernel(rule.name()))
             .toList();
 
     private final GuestState guest;
@@ -57,7 +58,7 @@ final class InvariantChecker {
     /** The number of the call after which the state was read. */
     private final int call;
 
-    /** For the name of each invariant, how many places it has applied to. This checker adds to the counts. */
+    /** For the statistics: how often each invariant has applied, by its name. This checker adds to the counts. */
     private final Map<String, Long> checkCounts;
 
     InvariantChecker(GuestState guest, int call, Map<String, Long> checkCounts) {
@@ -65,6 +66,10 @@ final class InvariantChecker {
         this.phrases = new GuestStatePhrases(guest);
         this.call = call;
         this.checkCounts = checkCounts;
+    }
+
+    private static boolean canCheckOnRealKernel(String name) {
+        return StateChecks.PART_BY_INVARIANT.containsKey(name);
     }
 
     /** Returns the first broken invariant, or null. */
@@ -90,8 +95,7 @@ final class InvariantChecker {
     private @Nullable Failure checkInvariants(Machine machine, Accounting accounting) {
         for (Invariant invariant : INVARIANTS) {
             Checks checks = new Checks();
-            Part neededPart = StateChecks.PART_BY_INVARIANT.getOrDefault(invariant.name(), Part.PAGES);
-            if (hasAnythingToCheck(neededPart)) {
+            if (hasAnythingToCheck(invariant)) {
                 invariant.judge(machine, accounting, checks);
             }
             addCounts(invariant.name(), checks);
@@ -103,12 +107,14 @@ final class InvariantChecker {
     }
 
     /**
-     * Whether the guest has any object of the kind that an invariant is about. A machine always has at least one frame
-     * and one slot, which are placeholders if the guest has none. Checking a placeholder must not count as a check.
+     * Whether the guest has any of the things that an invariant is about: pages, swap slots or saved tags. A machine
+     * always has a frame and a slot, which are dummies if the guest has none. Checking a dummy must not count in the
+     * statistics.
      */
-    private boolean hasAnythingToCheck(Part part) {
-        return switch (part) {
-            // A swap entry that is marked exclusive counts too, although it has no frame.
+    private boolean hasAnythingToCheck(Invariant invariant) {
+        Part subject = StateChecks.PART_BY_INVARIANT.getOrDefault(invariant.name(), Part.PAGES);
+        return switch (subject) {
+            // A page keeps its mark "exclusive" in its swap entry. So there can be a mark to check, but no frame.
             case PAGES -> !guest.frames().isEmpty() || guest.mappings().stream().anyMatch(Mapping::exclusive);
             case SWAP_SLOTS -> !guest.slots().isEmpty();
             case SAVED_TAGS -> guest.slots().stream().anyMatch(GuestState.Slot::savedTags);
@@ -118,10 +124,11 @@ final class InvariantChecker {
     /** Checks that each PMD mapping maps a single folio. Returns the first failure, or null. */
     private @Nullable Failure checkPmdMappings(Accounting accounting) {
         for (Mapping mapping : guest.mappings()) {
-            Checks checks = new Checks();
-            if (mapping.pmd()) {
-                PMD_MAPS_ONE_FOLIO.judge(PmdAbstraction.machine(mapping), accounting, checks);
+            if (!mapping.pmd()) {
+                continue;
             }
+            Checks checks = new Checks();
+            PMD_MAPS_ONE_FOLIO.judge(PmdAbstraction.machine(mapping), accounting, checks);
             addCounts(PMD_MAPS_ONE_FOLIO.name(), checks);
             if (!checks.broken().isEmpty()) {
                 return failure(PMD_MAPS_ONE_FOLIO.name(), phrases.describe(mapping), PMD_MAPS_ONE_FOLIO.sentence());
@@ -131,48 +138,48 @@ final class InvariantChecker {
     }
 
     /**
-     * Checks the contpte blocks, the runs of PTEs with Arm's contiguous bit. Returns the first failure, or null.
+     * Checks that each contpte block lies in one folio. Returns the first failure, or null.
      *
-     * <p>The rules for such blocks are {@link Monitor}s. Unlike an invariant, a monitor judges hardware events and not
-     * a state. So an event is made up for each PTE in a block.
+     * <p>The specification checks a block whenever a step writes to it: a {@link Monitor} gets an event that describes
+     * the block. Here we have only a state, and no steps. So we pretend that each PTE of a block has just been written.
      */
     private @Nullable Failure checkContpteBlocks(Machine machine) {
-        for (Monitor monitor : MONITORS) {
+        List<HardwareEvent> writes = guest.mappings().stream()
+                .filter(InvariantChecker::isInContpteBlock)
+                .map(this::pretendWriteTo)
+                .toList();
+        for (Monitor rule : CONTPTE_RULES) {
             Checks checks = new Checks();
-            monitor.judge(machine, contpteBlockEvents(), checks);
-            addCounts(monitor.name(), checks);
+            rule.judge(machine, writes, checks);
+            addCounts(rule.name(), checks);
             if (!checks.broken().isEmpty()) {
-                return failure(monitor.name(), phrases.describeFailedPlace(checks), monitor.sentence());
+                return failure(rule.name(), phrases.describeFailedPlace(checks), rule.sentence());
             }
         }
         return null;
     }
 
-    /**
-     * Returns a made-up event for each PTE in a contpte block. The only real information in the event is whether the
-     * block lies in one folio or in two. The folios get the dummy PFNs 0 and 1.
-     *
-     * <p>As its address, the event gets the index of the PTE in {@code guest.mappings()}. So a failure can be traced
-     * back to that PTE.
-     */
-    private List<HardwareEvent> contpteBlockEvents() {
-        HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
-                Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
-        return guest.mappings().stream()
-                // blockFolios() is 0 unless the mapping is part of a contpte block or of a PMD mapping.
-                .filter(mapping -> mapping.blockFolios() > 0 && !mapping.pmd())
-                .<HardwareEvent>map(mapping -> new HardwareEvent.BlockAfterStep(
-                        MmId.of(0),
-                        Va.of(guest.mappings().indexOf(mapping)),
-                        List.of(contiguous),
-                        Set.copyOf(Pfn.first(mapping.blockFolios()))))
-                .toList();
+    private static boolean isInContpteBlock(Mapping mapping) {
+        boolean isInBlockOrPmd = mapping.blockFolios() > 0;
+        return isInBlockOrPmd && !mapping.pmd();
     }
 
-    /** Adds the number of places that one invariant has applied to, for the statistics. */
+    /** Returns the event that describes a PTE's block. Only the number of folios in it is real. */
+    private HardwareEvent pretendWriteTo(Mapping pte) {
+        // The translation puts the n-th mapping at address n. So a failure can be traced back to this PTE.
+        Va address = Va.of(guest.mappings().indexOf(pte));
+        HardwareEvent.Translation dummyEntry = new HardwareEvent.Translation(
+                Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
+        // {0} if the block lies in one folio, and {0, 1} if it does not.
+        Set<Pfn> dummyFolios = Set.copyOf(Pfn.first(pte.blockFolios()));
+        return new HardwareEvent.BlockAfterStep(MmId.of(0), address, List.of(dummyEntry), dummyFolios);
+    }
+
+    /** Adds how often an invariant has applied to the statistics. */
     private void addCounts(String name, Checks checks) {
-        if (checks.reached() > 0) {
-            checkCounts.merge(name, checks.reached(), Long::sum);
+        long timesApplied = checks.reached();
+        if (timesApplied > 0) {
+            checkCounts.merge(name, timesApplied, Long::sum);
         }
     }
 

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +26,8 @@ import java.util.function.Predicate;
  *   <li>the second is 105, 107 and 110. It leaks, and is reported with its smallest drift, which is 2.
  * </ul>
  *
- * <p>Like a {@link Runner}, the methods throw {@link Runner.Crash} if the kernel crashes before any call.
+ * <p>A {@link CounterReading} that this class returns holds these drifts, or else a crash during the rounds. Like a
+ * {@link Runner}, the methods throw {@link Runner.Crash} if the kernel crashes before any call.
  */
 public final class LeakDetector {
     /**
@@ -36,14 +38,12 @@ public final class LeakDetector {
     private static final int QUICK_READINGS = 3;
 
     /**
-     * The number of rounds before each reading after the first {@link #QUICK_READINGS}. A single round could miss a
-     * leak on an error path, which a program reaches by making its n-th allocation fail ({@code fail-nth}):
+     * How many rounds precede each reading after the first {@link #QUICK_READINGS}. One round is not enough, because a
+     * reading can hide a leak from the round that follows it.
      *
-     * <ol>
-     *   <li>After a reading, all slabs are full: the reading frees the empty slabs, and leaked objects fill the others.
-     *   <li>So the next round makes one more allocation, for a new slab.
-     *   <li>The n-th allocation is then a different allocation, so this round misses the error path and leaks nothing.
-     * </ol>
+     * <p>Say that a program makes its 5th allocation fail ({@code fail-nth}), and that this error path leaks. A reading
+     * frees the empty slabs, and leaked objects fill the others. So the next round must first allocate a new slab, and
+     * the 5th allocation becomes the 6th. That round misses the error path, and leaks nothing.
      */
     private static final int ROUNDS_PER_LATE_READING = 3;
 
@@ -72,8 +72,11 @@ public final class LeakDetector {
 
     /** Resets the VM, runs the first round, and then does a {@linkplain #measureGrowthAfterRun quick check}. */
     public CounterReading rerunAndMeasureGrowth() {
-        CounterReading crashReading = rounds.runFirstRound();
-        return crashReading == null ? measureGrowthAfterRun() : crashReading;
+        CounterReading crash = rounds.runFirstRound();
+        if (crash != null) {
+            return crash;
+        }
+        return measureGrowthAfterRun();
     }
 
     /**
@@ -88,65 +91,86 @@ public final class LeakDetector {
      * Returns the counters that have drifted at every reading, each with its smallest drift. The caller must just have
      * run the first round, from the state after the boot.
      *
-     * @param needsConfirmation selects the counters for which one drift is not enough. The rounds stop as soon as all
+     * @param needsRepetition selects the counters for which one drift proves nothing. The rounds stop as soon as all
      *     these counters have stood still
      */
-    CounterReading driftAfterFirstRound(int maxReadings, Predicate<LeakCounter> needsConfirmation) {
+    CounterReading driftAfterFirstRound(int maxReadings, Predicate<LeakCounter> needsRepetition) {
         CounterReading first = rounds.readCounters();
         if (first.crash() != null) {
             return first;
         }
-        // The first reading is compared with a reference: a kernel that has run no calls. The first use of zswap
-        // creates its pool, which is no leak. So if the programs turn zswap on, the reference must do so too.
-        boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
-        Call referenceSetup = rounds.setupWhileReading().with(Arg.ZSWAP, usesZswap);
-        boolean wasReferenceCached = countersBySetup.containsKey(referenceSetup);
-        Usage drift = first.usage().since(countersWithoutCalls(referenceSetup));
-        // Some programs move a counter for good reasons. Drop those counters.
-        for (Program program : programs) {
-            drift.counters().keySet().removeIf(counter -> HarmlessDrifts.isPossible(counter, program));
-        }
-        if (maxReadings <= 1 || !hasAnyCounter(drift, needsConfirmation)) {
+        // The first reading is compared with a baseline: a kernel that has run no calls. Unless the baseline is cached,
+        // measuring it resets the VM.
+        Call baselineSetup = baselineSetup();
+        boolean baselineResetsVm = !countersBySetup.containsKey(baselineSetup);
+        Usage baseline = countersWithoutCalls(baselineSetup);
+        Usage drift = withoutHarmlessCounters(first.usage().since(baseline));
+        if (maxReadings <= 1 || !hasAnyCounter(drift, needsRepetition)) {
             return CounterReading.of(drift);
         }
-        if (!wasReferenceCached) {
-            // Measuring the reference has reset the VM. Get back to the state after the first round.
+        if (baselineResetsVm) {
+            // Get back to the state after the first round.
             runner.withoutAccounting(rounds::runFirstRoundAndRead);
         }
-        return dropCountersThatStop(drift, maxReadings, needsConfirmation);
+        return takeFurtherReadings(drift, maxReadings, needsRepetition);
+    }
+
+    /**
+     * The baseline has the settings under which the counters are read. It also turns zswap on if a program does, since
+     * the first use of zswap creates its pool, which is no leak.
+     */
+    private Call baselineSetup() {
+        boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
+        return rounds.setupWhileReading().with(Arg.ZSWAP, usesZswap);
+    }
+
+    /** Leaves out the counters that one of the programs can move on a correct kernel. */
+    private Usage withoutHarmlessCounters(Usage drift) {
+        Map<LeakCounter, Long> suspects = new LinkedHashMap<>(drift.counters());
+        for (Program program : programs) {
+            suspects.keySet().removeIf(counter -> HarmlessDrifts.isPossible(counter, program));
+        }
+        return new Usage(suspects, drift.vmstat());
     }
 
     private static boolean hasAnyCounter(Usage drift, Predicate<LeakCounter> condition) {
         return drift.counters().keySet().stream().anyMatch(condition);
     }
 
-    /**
-     * Runs further rounds, and takes the second and later readings. Removes each counter that stands still from
-     * {@code drift}, and returns the rest.
-     */
-    private CounterReading dropCountersThatStop(
-            Usage drift, int maxReadings, Predicate<LeakCounter> needsConfirmation) {
+    /** Runs further rounds, takes the second and later readings, and returns the counters that never stand still. */
+    private CounterReading takeFurtherReadings(
+            Usage firstDrift, int maxReadings, Predicate<LeakCounter> needsRepetition) {
         // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
         // starting point for the second reading.
         CounterReading previous = rounds.readCounters();
         if (previous.crash() != null) {
             return previous;
         }
+        Usage drift = firstDrift;
         int roundsSoFar = 1;
-        for (int reading = 2; reading <= maxReadings && hasAnyCounter(drift, needsConfirmation); reading++) {
+        for (int reading = 2; reading <= maxReadings && hasAnyCounter(drift, needsRepetition); reading++) {
             int moreRounds = reading <= QUICK_READINGS ? 1 : ROUNDS_PER_LATE_READING;
             CounterReading current = rounds.runRoundsAndRead(roundsSoFar, moreRounds);
             if (current.crash() != null) {
                 return current;
             }
-            Map<LeakCounter, Long> latest = current.usage().driftSince(previous.usage());
-            // Keep the counters that have moved again, each with the least amount by which it has ever moved.
-            drift.counters().keySet().retainAll(latest.keySet());
-            drift.counters().replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
+            drift = keepCountersThatDriftAgain(drift, current.usage().driftSince(previous.usage()));
             roundsSoFar += moreRounds;
             previous = current;
         }
         return CounterReading.of(drift);
+    }
+
+    /** Returns the counters that are in both drifts, each with the smaller of its two amounts. */
+    private static Usage keepCountersThatDriftAgain(Usage driftSoFar, Map<LeakCounter, Long> latestDrift) {
+        Map<LeakCounter, Long> suspects = new LinkedHashMap<>();
+        driftSoFar.counters().forEach((counter, amount) -> {
+            Long latestAmount = latestDrift.get(counter);
+            if (latestAmount != null) {
+                suspects.put(counter, Math.min(amount, latestAmount));
+            }
+        });
+        return new Usage(suspects, driftSoFar.vmstat());
     }
 
     /**

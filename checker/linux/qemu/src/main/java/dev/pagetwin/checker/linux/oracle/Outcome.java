@@ -40,33 +40,27 @@ public record Outcome(
      * Judges what the calls have observed, and then the invariants on the kernel's state. If both fail, the failure of
      * the call is reported, since it says more.
      *
-     * @param prefixes a cache for programs that pause and are continued: the judgement of the calls before each pause
+     * @param prefixes a cache, so that a program that pauses and continues is not judged from its start again
      */
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
         CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
-        Outcome callsOutcome = judge.judge();
+        Outcome ofCalls = judge.judge();
         Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(judge.checksMade());
         Failure brokenInvariant = monitoring.invariants().failure();
-        if (brokenInvariant == null || callsOutcome.failure() != null) {
-            return new Outcome(
-                    program,
-                    trace,
-                    callsOutcome.judgedCalls,
-                    callsOutcome.failures,
-                    callsOutcome.whyAbandoned,
-                    monitoring,
-                    /* impliedLeaks= */ List.of());
-        }
-        // Only the calls before the broken invariant count as judged.
-        int passed = Math.min(callsOutcome.judgedCalls, brokenInvariant.call() - 1);
-        return new Outcome(
+        Outcome outcome = new Outcome(
                 program,
                 trace,
-                passed,
-                List.of(brokenInvariant),
-                /* whyAbandoned= */ null,
+                ofCalls.judgedCalls,
+                ofCalls.failures,
+                ofCalls.whyAbandoned,
                 monitoring,
                 /* impliedLeaks= */ List.of());
+        if (brokenInvariant == null || ofCalls.failure() != null) {
+            return outcome;
+        }
+        // Only the calls before the broken invariant count as judged.
+        int passedCalls = Math.min(ofCalls.judgedCalls, brokenInvariant.call() - 1);
+        return outcome.asFailed(passedCalls, List.of(brokenInvariant), /* implied= */ List.of());
     }
 
     /**
@@ -85,7 +79,7 @@ public record Outcome(
 
     /** The failures and the implied leaks. Use this list to see whether a run shows a certain failure. */
     public List<Failure> allFailures() {
-        return Stream.concat(failures.stream(), impliedLeaks.stream()).toList();
+        return failuresFollowedBy(impliedLeaks);
     }
 
     /**
@@ -98,7 +92,10 @@ public record Outcome(
                 .failure();
     }
 
-    /** Whether the kernel has reported a bug, so that whatever it does next may be a consequence. */
+    /**
+     * Whether the kernel has crashed, complained on its console, or broken a rule for page tables and TLBs. Whatever it
+     * does next may be a consequence.
+     */
     public boolean hasCrashed() {
         return failures.stream().anyMatch(Failure::includesCrashOrBreach);
     }
@@ -115,35 +112,26 @@ public record Outcome(
 
     /** Returns this outcome with one failure in place of its own. */
     public Outcome withOnlyFailure(Failure failure) {
-        return new Outcome(
-                program,
-                trace,
-                judgedCalls,
-                List.of(failure),
-                /* whyAbandoned= */ null,
-                monitoring,
-                /* impliedLeaks= */ List.of());
+        return asFailed(judgedCalls, List.of(failure), /* implied= */ List.of());
     }
 
     /** Returns this outcome with further failures after its own. */
     Outcome withFurtherFailures(List<Failure> later) {
-        return withAppended(later, impliedLeaks);
+        return later.isEmpty() ? this : asFailed(judgedCalls, failuresFollowedBy(later), impliedLeaks);
     }
 
     /** Returns this outcome with the results of a leak check added. */
     Outcome withLeaks(Leaks leaks) {
-        return withAppended(leaks.reported(), leaks.implied());
+        List<Failure> reported = leaks.reported();
+        return reported.isEmpty() ? this : asFailed(judgedCalls, failuresFollowedBy(reported), leaks.implied());
     }
 
-    /**
-     * Appends the {@code later} failures, and replaces the implied leaks. Changes nothing if {@code later} is empty.
-     */
-    private Outcome withAppended(List<Failure> later, List<Failure> implied) {
-        if (later.isEmpty()) {
-            return this;
-        }
-        List<Failure> combined =
-                Stream.concat(failures.stream(), later.stream()).toList();
-        return new Outcome(program, trace, judgedCalls, combined, /* whyAbandoned= */ null, monitoring, implied);
+    private List<Failure> failuresFollowedBy(List<Failure> later) {
+        return Stream.concat(failures.stream(), later.stream()).toList();
+    }
+
+    /** Returns this run with these failures in place of its own. A failed run does not count as abandoned. */
+    private Outcome asFailed(int passedCalls, List<Failure> newFailures, List<Failure> implied) {
+        return new Outcome(program, trace, passedCalls, newFailures, /* whyAbandoned= */ null, monitoring, implied);
     }
 }

@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>the entries of each hugetlb page agree with each other.
  * </ul>
  *
- * <p>A program counts its memory in <i>pages</i>. If it uses hugetlb, each of its pages is a huge page that spans many
- * entries. With huge pages of order 4, for example, page 2 has the entries 32 to 47.
+ * <p>A <i>descriptor</i> is Arm's word for a page table entry. A <i>page</i> is a page of the program, which is a huge
+ * page if the program uses hugetlb. With huge pages of order 4, for example, page 2 has the descriptors 32 to 47.
  *
  * @param descriptors the raw 64-bit entries, one for each base page in the address range that the program tests
  * @param memory the specification's view of the program: its settings, and the VMAs that it should have
@@ -87,21 +87,21 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
-        int endOfCheckedBlocks = 0;
+        // A block is checked at its first contiguous PTE. This index keeps its other PTEs from checking it again.
+        int endOfLastBlock = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> hugetlbOrder();
-            // leaf() decodes a descriptor, and returns null if it is invalid.
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
             // A PTE that gives user space no access fits any VMA.
             String conflict = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
             if (conflict != null) {
                 return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + conflict);
             }
-            if (i >= endOfCheckedBlocks && isContiguous(descriptors[i])) {
+            if (i >= endOfLastBlock && isContiguous(descriptors[i])) {
                 int blockStart = startOfBlock(i);
-                endOfCheckedBlocks = blockStart + Capabilities.blockPages(pageSize);
+                endOfLastBlock = blockStart + Capabilities.blockPages(pageSize);
                 // The block may reach beyond the pages under test. Only the part that was recorded is checked.
-                ContpteRule broken = firstBrokenRule(blockStart, Math.min(endOfCheckedBlocks, end), onChecked);
+                ContpteRule broken = firstBrokenRule(blockStart, Math.min(endOfLastBlock, end), onChecked);
                 if (broken != null) {
                     String message = "page " + page + " has PTE_CONT. " + broken.sentence();
                     return Failure.ofInvariant(broken.title(), call, message);
@@ -128,9 +128,10 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * so on.
      */
     private int startOfBlock(int index) {
-        // The setting BELOW says how many of the program's pages lie below a page table boundary.
-        int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
-        return index - Math.floorMod(index - tableBoundary, Capabilities.blockPages(pageSize));
+        int pagesBelowBoundary = memory.setup().get(Arg.BELOW);
+        int indexOfBoundary = pagesBelowBoundary << hugetlbOrder();
+        int offsetInBlock = Math.floorMod(index - indexOfBoundary, Capabilities.blockPages(pageSize));
+        return index - offsetInBlock;
     }
 
     /**

@@ -51,14 +51,14 @@ public final class PagingRules {
     /** The swap devices that a program can fill up. */
     private static final Set<String> SMALL_SWAP_DEVICES = Set.of("tiny", "one-slot", "file");
 
-    private static final Set<Failure.Kind> KINDS =
+    private static final Set<Failure.Kind> PAGING_FAILURES =
             EnumSet.of(Failure.Kind.STAYS_MAPPED, Failure.Kind.STAYS_CACHED, Failure.Kind.NOT_MLOCKED);
 
     private PagingRules() {}
 
     /** Whether a failure reports that one of the two rules is broken. */
     public static boolean isPagingFailure(Failure failure) {
-        return KINDS.contains(failure.kind());
+        return PAGING_FAILURES.contains(failure.kind());
     }
 
     /** Whether the rules could judge this program if it turned them on. */
@@ -137,10 +137,12 @@ public final class PagingRules {
 
     /** Whether the last call, apart from {@code observe} calls, is a full reclaim. */
     private static boolean endsInFullReclaim(Program program, Memory memory) {
-        // The reduction yields the last remaining call, or the setup if there is none.
-        Call last = program.calls().stream()
-                .filter(call -> call.type() != CallType.OBSERVE)
-                .reduce(program.setup(), (earlier, later) -> later);
+        Call last = program.setup();
+        for (Call call : program.calls()) {
+            if (call.type() != CallType.OBSERVE) {
+                last = call;
+            }
+        }
         Call full = fullReclaim(memory);
         return last.type() == CallType.RECLAIM && last.len() >= full.len() && last.get(Arg.WAIT) >= full.get(Arg.WAIT);
     }
@@ -155,11 +157,10 @@ public final class PagingRules {
                 : page.has("resident") && !page.has("guard");
     }
 
-    /**
-     * Whether a present small page in a locked VMA is not mlocked. A kernel without /proc/kpageflags shows no flags at
-     * all, so every page would seem to lack the flag. Requiring the flag {@code uptodate} rules that case out.
-     */
+    /** Whether a present small page in a locked VMA is not mlocked. */
     private static boolean lacksMlockedFlag(PageState page, Vma vma) {
+        // A kernel without /proc/kpageflags shows no flags, so "mlocked" would always seem to be missing. We recognise
+        // such a kernel by the lack of "uptodate", which an ordinary mapped page has.
         boolean showsFlags = page.has("uptodate");
         // "head" and "tail" mark the pages of a large folio.
         boolean isKnownSmallPage = showsFlags && !page.has("head") && !page.has("tail");

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs a user's own program in a guest, and watches the kernel meanwhile. The program's calls are unknown, so their
@@ -27,11 +28,16 @@ public final class ProgramMonitor {
     private static final Pattern POISONED_PAGES = Pattern.compile("HardwareCorrupted: +[1-9]");
 
     /**
-     * The unit of the delay before the program starts. A caller can vary a run by choosing another multiple of this
-     * delay. The unit is not a multiple of the timer tick, so each choice makes the timer interrupts hit the program at
-     * other places.
+     * To vary a run, a caller delays the program's start by 0, 1, 2 or more of these steps. A step is not a whole
+     * number of timer ticks, so with each delay the timer interrupts hit the program at other places.
      */
-    private static final int START_INTERVAL_MICROSECONDS = 412_300;
+    private static final int DELAY_STEP_MICROSECONDS = 412_300;
+
+    /**
+     * The first run whose reading can clear a counter of suspicion. The second run frees memory that the first has left
+     * behind, which could hide a small leak.
+     */
+    private static final int FIRST_STEADY_RUN = 3;
 
     /** A listener for the progress and the output of a run. It can also interrupt the run. */
     @FunctionalInterface
@@ -66,14 +72,14 @@ public final class ProgramMonitor {
      * Runs the user's program, which is already in the guest's file system, from the state right after the boot. Adds
      * the kernel code that runs to the runner's coverage.
      *
-     * @param start the delay before the program starts, in units of {@link #START_INTERVAL_MICROSECONDS}
+     * @param delaySteps the delay before the program starts, in units of {@link #DELAY_STEP_MICROSECONDS}
      * @param checksLeaks whether to repeat the program for as long as a leak counter grows
      * @param budget the number of instructions that each run of the program may take
      * @throws GuestException if QEMU fails, or the run is interrupted
      */
-    public static Execution run(Runner runner, int start, boolean checksLeaks, long budget, Watcher watcher) {
+    public static Execution run(Runner runner, int delaySteps, boolean checksLeaks, long budget, Watcher watcher) {
         SlicedMmuRules firstPass = SlicedMmuRules.firstPass(runner);
-        Execution execution = new ProgramMonitor(runner, budget, watcher, firstPass).execute(start, checksLeaks);
+        Execution execution = new ProgramMonitor(runner, budget, watcher, firstPass).execute(delaySteps, checksLeaks);
         Breach brokenTlbRule = firstPass.breach();
         if (brokenTlbRule == null) {
             return execution;
@@ -81,28 +87,34 @@ public final class ProgramMonitor {
         // The user has already seen the program's output, so the second pass reports only its progress.
         Watcher progressOnly = watcher::shouldContinue;
         SlicedMmuRules secondPass = SlicedMmuRules.secondPass(runner, brokenTlbRule);
-        return new ProgramMonitor(runner, budget, progressOnly, secondPass).execute(start, checksLeaks);
+        return new ProgramMonitor(runner, budget, progressOnly, secondPass).execute(delaySteps, checksLeaks);
     }
 
     /** Runs the program, and then checks for leaks if asked to. */
-    private Execution execute(int start, boolean checksLeaks) {
+    private Execution execute(int delaySteps, boolean checksLeaks) {
         runner.vm().reset();
         Usage usageAtBoot = checksLeaks ? runs.readCounters() : Usage.NONE;
         // Reading the counters has changed the guest, so go back to the state after the boot.
         runner.vm().reset();
-        long waitStatus = runs.runOnce(start * START_INTERVAL_MICROSECONDS, watcher);
+        long waitStatus = runs.runOnce(delaySteps * DELAY_STEP_MICROSECONDS, watcher);
         // The report is about the first run. So save its output and its totals before the leak check repeats the
         // program.
         String firstOutput = runs.output();
         String firstLog = runs.kernelLog();
-        String checked = runs.describeChecks();
+        String checksText = runs.describeChecks();
         if (checksLeaks && runs.hasPassedSoFar()) {
-            checked += "; " + checkLeaks(usageAtBoot);
+            checksText += "; " + checkLeaks(usageAtBoot);
         }
         List<Failure> failures = new ArrayList<>(runs.failures());
         failures.addAll(leaks);
         return new Execution(
-                firstOutput, firstLog, waitStatus, failures, runs.exceededLimit(), checked, mmuRules.rulesForReview());
+                firstOutput,
+                firstLog,
+                waitStatus,
+                failures,
+                runs.exceededLimit(),
+                checksText,
+                mmuRules.rulesForReview());
     }
 
     /**
@@ -120,23 +132,18 @@ public final class ProgramMonitor {
         // The counters that are still suspected, each with the smallest amount by which a run has moved it.
         Map<LeakCounter, Long> suspects = usage.driftSince(usageAtBoot);
         int runCount = 1;
-        Watcher progressOnly = watcher::shouldContinue;
         while (runCount <= Runner.LEAK_READINGS && !suspects.isEmpty()) {
-            Usage before = usage;
-            runs.runOnce(/* delay= */ 0, progressOnly);
+            Usage afterRun = runAgainAndReadCounters();
             runCount++;
-            if (runs.hasPassedSoFar()) {
-                usage = runs.readCounters();
-            }
-            if (!runs.hasPassedSoFar()) {
-                // The run or the reading has gone wrong, so no leak can be proved.
+            if (afterRun == null) {
+                // Something has gone wrong, so no leak can be proved.
                 suspects.clear();
                 break;
             }
-            Map<LeakCounter, Long> latest = usage.driftSince(before);
-            // Stop suspecting the counters that have stood still, but only from the third run on. The second run frees
-            // memory that the first run has left behind, which could hide a small leak.
-            if (runCount >= 3) {
+            Map<LeakCounter, Long> latest = afterRun.driftSince(usage);
+            usage = afterRun;
+            if (runCount >= FIRST_STEADY_RUN) {
+                // Stop suspecting the counters that have stood still.
                 suspects.keySet().retainAll(latest.keySet());
             }
             suspects.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
@@ -144,6 +151,17 @@ public final class ProgramMonitor {
         // reported() leaves out a counter whose growth another leak explains.
         leaks.addAll(Leaks.of(suspects, runner.vm()).reported());
         return "leak check over " + Phrases.count(runCount, "run");
+    }
+
+    /** Returns the counters after one more run, or null if the run or the reading has gone wrong. */
+    private @Nullable Usage runAgainAndReadCounters() {
+        Watcher progressOnly = watcher::shouldContinue;
+        runs.runOnce(/* delay= */ 0, progressOnly);
+        if (!runs.hasPassedSoFar()) {
+            return null;
+        }
+        Usage usage = runs.readCounters();
+        return runs.hasPassedSoFar() ? usage : null;
     }
 
     private boolean hasPoisonedPages() {

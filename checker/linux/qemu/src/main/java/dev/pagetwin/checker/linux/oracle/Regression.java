@@ -28,7 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>a call does worse than on the base: for example, it fails or reads other data. {@link Compatibility} decides
  *       which differences are acceptable;
  *   <li>the program completes on the base, and <i>ends early</i> with the patch: it stops without a failure, for
- *       example because the kernel refuses its settings, and no bad luck can be the reason;
+ *       example because the kernel refuses its settings. A stop that may be due to chance, as after a race, does not
+ *       count;
  *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them. These rules say that a full
  *       reclaim evicts every page, and that a page in a locked VMA is mlocked.
  * </ul>
@@ -68,15 +69,15 @@ public final class Regression {
      * a call to fail, but it is a regression if the same call succeeds on the base.
      */
     private static boolean needsComparison(Program program, Call call, Observation seen) {
-        // Arg.ERROR marks a call that is meant to fail.
-        boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
+        boolean isMeantToFail = call.has(Arg.ERROR);
+        boolean failsUnexpectedly = seen.result() < 0 && !isMeantToFail;
         // A program with the setting UNCHECKED may read values that the specification does not predict.
-        boolean uncheckedAccess =
+        boolean hasUnpredictedValue =
                 program.setup().has(Arg.UNCHECKED) && call.type().isMemoryAccess();
-        // A read of /proc/PID/pagemap has returned less than the call asked for.
-        boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
-        // If a call passes an address with a tag, only the base tells whether the kernel should refuse it.
-        return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
+        boolean readsTooLittleOfPagemap = Compatibility.readsPagemap(call) && seen.result() < call.len();
+        // A kernel may accept or refuse an address with a tag. The base tells which is right.
+        boolean passesTaggedAddress = call.tagsAddress();
+        return failsUnexpectedly || readsTooLittleOfPagemap || hasUnpredictedValue || passesTaggedAddress;
     }
 
     /**
@@ -102,21 +103,19 @@ public final class Regression {
         if (baseReadsStaleMemory(mismatch)) {
             return null;
         }
-        String title = RegressionTitles.of(patched.program().calls().get(violation.call()), mismatch);
-        // A violation counts calls from 0, and a failure from 1.
-        return failure(title, violation.call() + 1, violation.getMessage(), mismatch);
+        int callIndex = violation.call();
+        String subject = RegressionTitles.of(patched.program().calls().get(callIndex), mismatch);
+        int callNumber = callIndex + 1;
+        return failure(subject, callNumber, violation.getMessage(), mismatch);
     }
 
     /**
      * Whether the base itself has read garbage. pagetwin fills free pages with {@code STALE_DATA} and {@code
      * STALE_TAG}, so these values reveal uninitialised memory. {@code TORN} stands for a mix of bytes that no program
      * writes.
-     *
-     * <p>In a mismatch between two kernels, {@code found()} is the patched kernel's value, and the only allowed value
-     * is the base's.
      */
     private static boolean baseReadsStaleMemory(Violation.Mismatch mismatch) {
-        long onBase = mismatch.allowed().get(0);
+        long onBase = valueOnBase(mismatch);
         return switch (mismatch.kind()) {
             case WRONG_DATA -> onBase == Protocol.STALE_DATA || onBase == Content.TORN;
             case WRONG_TAGS -> onBase == Protocol.STALE_TAG;
@@ -124,29 +123,36 @@ public final class Regression {
         };
     }
 
-    /**
-     * Whether a run was abandoned (it has stopped, but not failed), and no race, injected failure or shortage of memory
-     * can be the reason.
-     */
+    /** A mismatch between two kernels lists just one allowed value: the one that the base has observed. */
+    private static long valueOnBase(Violation.Mismatch mismatch) {
+        return mismatch.allowed().get(0);
+    }
+
+    /** Whether a run has stopped without a failure, and chance cannot be the reason. */
     private static boolean endsEarly(Outcome outcome) {
-        if (outcome.whyAbandoned() == null) {
-            return false;
+        return outcome.whyAbandoned() != null && !hasStartedUnpredictableCall(outcome) && !lacksHugePages(outcome);
+    }
+
+    /** Whether an abandoned run got as far as a call whose effect can differ between two correct kernels. */
+    private static boolean hasStartedUnpredictableCall(Outcome abandoned) {
+        Program program = abandoned.program();
+        // The calls that have passed, and the call at which the run has stopped.
+        int startedCalls = Math.min(abandoned.judgedCalls() + 1, program.calls().size());
+        if (startedCalls > Compatibility.comparableCalls(program)) {
+            // The run has reached a race, a SIGKILL or an injected failure, or it has a memory limit.
+            return true;
         }
-        Program program = outcome.program();
-        // The calls that were judged, and the call at which the run was abandoned.
-        List<Call> startedCalls = program.calls()
-                .subList(0, Math.min(outcome.judgedCalls() + 1, program.calls().size()));
+        // Some types of call pick pages that vary from boot to boot.
+        return program.calls().subList(0, startedCalls).stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
+    }
+
+    /** Whether the setup could not fill the hugetlb pool. That depends on which frames happen to be free. */
+    private static boolean lacksHugePages(Outcome outcome) {
         Trace.Completion setup = outcome.trace().completion(SETUP_CALL);
-        // The hugetlb pool may fail to get its pages by chance, since that depends on which frames are free.
-        boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
+        return outcome.program().setup().has(Arg.HUGETLB)
                 && setup != null
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
-        // Some types of call pick pages that vary from boot to boot, so two kernels cannot be compared on them.
-        boolean hasIncomparableCall = startedCalls.stream()
-                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
-        // The comparable part ends before the first race, SIGKILL or injected failure.
-        boolean endsInComparablePart = startedCalls.size() <= Compatibility.comparableCalls(program);
-        return endsInComparablePart && !lacksHugePages && !hasIncomparableCall;
     }
 
     /** The failure for a program that ends early on the patched kernel alone. */
@@ -161,12 +167,13 @@ public final class Regression {
         return failure != null && PagingRules.isPagingFailure(failure) ? failure : null;
     }
 
-    private static Failure failure(String title, int call, String message, Violation.@Nullable Mismatch mismatch) {
-        return new Failure(Failure.Kind.REGRESSION, title, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
+    private static Failure failure(String subject, int call, String message, Violation.@Nullable Mismatch mismatch) {
+        return new Failure(
+                Failure.Kind.REGRESSION, subject, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
     }
 
     /**
-     * Whether a failure says that a program completes only on the base. The title of such a failure is the reason why
+     * Whether a failure says that a program completes only on the base. The subject of such a failure is the reason why
      * the patched run was abandoned.
      */
     public static boolean isEarlyEnd(Failure failure) {
@@ -186,15 +193,21 @@ public final class Regression {
         if (regression.kind() != Failure.Kind.REGRESSION || mismatch == null || completion == null) {
             return false;
         }
+        return hasSameWrongValue(completion.seen(), mismatch);
+    }
+
+    /** Whether a call has observed the wrong result, fault, data or tag that a mismatch describes. */
+    private static boolean hasSameWrongValue(Observation seen, Violation.Mismatch mismatch) {
         if (mismatch.kind() == Violation.Kind.WRONG_RESULT) {
-            return completion.seen().result() == mismatch.found();
+            return seen.result() == mismatch.found();
         }
-        if (mismatch.page() >= completion.seen().pages().size()) {
+        // The other kinds of mismatch are about one of the pages that the call accesses.
+        if (mismatch.page() >= seen.pages().size()) {
             return false;
         }
-        Observation.Access access = completion.seen().pages().get(mismatch.page());
+        Observation.Access access = seen.pages().get(mismatch.page());
         if (mismatch.kind() == Violation.Kind.WRONG_FAULT) {
-            return access.fault().ordinal() == mismatch.found();
+            return access.fault() == mismatch.foundFault();
         }
         Field field = mismatch.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
         // The run must have read the same wrong data or tag from the same 16-byte granule.

@@ -82,6 +82,8 @@ public final class Runner implements AutoCloseable {
         this.traceJudge = new TraceJudge(vms, coverage);
     }
 
+    // Running whole programs.
+
     /** Runs a program from the initial state, without a leak check. */
     public Outcome run(Program program) {
         return run(/* earlier= */ List.of(), program, /* profile= */ false);
@@ -89,24 +91,25 @@ public final class Runner implements AutoCloseable {
 
     /**
      * Runs the {@code earlier} programs and then a program, without a leak check. If an earlier program crashes the
-     * kernel, returns the outcome of that program. A snapshot saves running the same earlier programs again.
+     * kernel, returns the outcome of that program.
      *
      * @param profile whether the trace records the timing of each call
      */
     public Outcome run(List<Program> earlier, Program program, boolean profile) {
         if (vms.hasSnapshotAfter(earlier)) {
+            // The previous run had the same earlier programs, so skip them.
             vm().restore();
-        } else {
-            reset(program.setup());
-            for (Program before : earlier) {
-                Outcome outcome = runNext(before, /* profile= */ false);
-                if (outcome.hasCrashed()) {
-                    return outcome;
-                }
+            return runNext(program, profile);
+        }
+        reset(program.setup());
+        for (Program earlierProgram : earlier) {
+            Outcome outcome = runNext(earlierProgram, /* profile= */ false);
+            if (outcome.hasCrashed()) {
+                return outcome;
             }
-            if (!earlier.isEmpty()) {
-                vms.saveSnapshotAfter(earlier);
-            }
+        }
+        if (!earlier.isEmpty()) {
+            vms.saveSnapshotAfter(earlier);
         }
         return runNext(program, profile);
     }
@@ -129,7 +132,7 @@ public final class Runner implements AutoCloseable {
             return outcome;
         }
         CounterReading drift =
-                leakDetector(programs).driftAfterFirstRound(readings, /* needsConfirmation= */ counter -> true);
+                leakDetector(programs).driftAfterFirstRound(readings, /* needsRepetition= */ counter -> true);
         Failure crash = drift.crash();
         if (crash != null) {
             // The kernel has crashed during the leak check, so no call of the first run is to blame.
@@ -159,6 +162,8 @@ public final class Runner implements AutoCloseable {
         return traceJudge.judge(program, trace);
     }
 
+    // Pausing a program, to try several continuations from one snapshot.
+
     /**
      * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#isPaused}
      * tells whether it got that far. A second call with the same program is cheap, since it only restores a snapshot.
@@ -178,57 +183,55 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Like {@link #pauseAfter(Program)}, but first runs an earlier program, and lets the kernel finish its deferred
-     * work. If the kernel crashes in either, returns the outcome of the earlier program. Always runs both programs.
+     * Runs an earlier program to its end, lets the kernel finish its deferred work, and then runs and pauses a program
+     * like {@link #pauseAfter(Program)}. If the kernel crashes before that program starts, returns the outcome of the
+     * earlier program.
      */
     public Outcome pauseAfter(Program earlier, Program program) {
         reset(program.setup());
-        Outcome before = runNext(earlier, /* profile= */ false);
-        if (before.hasCrashed() || traceJudge.findFailureOutsideCalls(vm().settle()) != null) {
-            return before;
+        Outcome ofEarlier = runNext(earlier, /* profile= */ false);
+        if (ofEarlier.hasCrashed()) {
+            return ofEarlier;
+        }
+        Trace deferredWork = vm().settle();
+        if (traceJudge.findFailureOutsideCalls(deferredWork) != null) {
+            return ofEarlier;
         }
         Outcome outcome = runAndPause(program);
         if (outcome.isPaused()) {
+            // The caller can go back to this snapshot. It is not recorded in vms, because pauseAfter(program) must not
+            // reuse a state that the earlier program has changed.
             vm().save();
         }
         return outcome;
     }
 
     private Outcome runAndPause(Program program) {
-        // No program is paused yet, so resume() runs this program from its first call.
-        return resume(program, /* unchecked= */ false);
+        Trace trace = runRemainingCalls(program, /* profile= */ false);
+        return traceJudge.judge(program, trace);
     }
 
     /**
      * Continues a paused program, and pauses it again.
      *
      * @param program the paused program with further calls appended
-     * @param unchecked true if the specification does not define the result of some call. Only crashes count then
+     * @param unchecked whether to ignore what the calls observe, and look only for crashes. That is for calls whose
+     *     result the specification does not define
      */
     public Outcome resume(Program program, boolean unchecked) {
-        Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ false);
+        Trace trace = runRemainingCalls(program, /* profile= */ false);
         return traceJudge.judge(unchecked ? program.asUnchecked() : program, trace);
     }
 
     /** Like {@link #resume} with {@code unchecked}, but also records the timing of each call in the trace. */
     public Outcome resumeUncheckedWithTiming(Program program) {
-        Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ true);
+        Trace trace = runRemainingCalls(program, /* profile= */ true);
         return traceJudge.judge(program.asUnchecked(), trace);
     }
 
-    /** Returns the instructions that run in the boot, in the programs and in the deferred work after them. */
-    public BitSet coverageOf(List<Program> programs) {
-        reset(programs.get(0).setup());
-        BitSet executed = (BitSet) vm().bootTrace().coverage().clone();
-        for (Program program : programs) {
-            Outcome outcome = runNext(program, /* profile= */ false);
-            executed.or(outcome.trace().coverage());
-            if (outcome.hasCrashed()) {
-                return executed;
-            }
-        }
-        executed.or(vm().settle().coverage());
-        return executed;
+    /** Runs the calls after the pause, or all calls if no program is paused. Then pauses the program. */
+    private Trace runRemainingCalls(Program program, boolean profile) {
+        return vm().runTo(program, program.calls().size(), profile);
     }
 
     // The VM, and the kernel in it.
@@ -306,7 +309,23 @@ public final class Runner implements AutoCloseable {
         return image;
     }
 
-    // The totals of all runs so far.
+    // Coverage, cost and other totals.
+
+    /** Runs programs, and returns the instructions of the boot, of these programs and of their deferred work. */
+    public BitSet coverageOf(List<Program> programs) {
+        reset(programs.get(0).setup());
+        BitSet executed = (BitSet) vm().bootTrace().coverage().clone();
+        for (Program program : programs) {
+            Outcome outcome = runNext(program, /* profile= */ false);
+            executed.or(outcome.trace().coverage());
+            if (outcome.hasCrashed()) {
+                return executed;
+            }
+        }
+        Trace deferredWork = vm().settle();
+        executed.or(deferredWork.coverage());
+        return executed;
+    }
 
     /** The kernel instructions that ran so far, boots included. */
     public BitSet coverage() {
@@ -322,8 +341,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The errors of the executor, our program in the guest, that belong to no {@link Outcome}. They have occurred in
-     * leak checks, or in boots with other settings than the default.
+     * The errors that the executor, our program in the guest, has reported while no test program ran: in leak checks,
+     * or in boots with other settings than the default. Errors during a test program are in its {@link Outcome}.
      */
     public Set<ExecutorError> errorsBetweenPrograms() {
         return errorsBetweenPrograms;
@@ -351,9 +370,11 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Does work without adding it to {@link #cost()} or {@link #coverage()}. This is for work that fills a cache: a run
-     * must have the same cost and coverage whether the cache had the result or not. While the work runs, the cost and
-     * the coverage start from zero, so the work can measure its own share.
+     * Does work that fills a cache, and leaves {@link #cost()} and {@link #coverage()} as they were. Otherwise they
+     * would depend on what was cached.
+     *
+     * <p>The work sees totals that start from zero, so it can measure itself. For example, let the cost be 900, and let
+     * the work take 40. Then {@code cost()} is 40 at the end of the work, and 900 again when this method returns.
      */
     <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;

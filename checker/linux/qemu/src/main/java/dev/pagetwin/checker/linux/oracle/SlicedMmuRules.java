@@ -34,7 +34,10 @@ final class SlicedMmuRules {
     /** The events whose stacks are kept; empty in the first pass. */
     private final List<MmuEvent> breachEvents;
 
-    /** Where in the kernel each of the {@link #breachEvents} has happened, with its stack. */
+    /**
+     * Where in the kernel each of the {@link #breachEvents} has happened, with its stack. Equal events can happen at
+     * several places, and we learn only later which of them is in the breach. So all are kept, by identity.
+     */
     private final Map<MmuEvent, MmuTrace.Origin> origins = new IdentityHashMap<>();
 
     /**
@@ -65,7 +68,7 @@ final class SlicedMmuRules {
 
     /**
      * Returns the events that the report of a breach shows. A breach always has a store to a page table. It may also
-     * have a TLB flush, and a later event at which the rule was finally broken.
+     * have a TLB flush, and an event that came too early or too late for the store.
      */
     private static List<MmuEvent> eventsOf(Breach breach) {
         List<MmuEvent> events = new ArrayList<>(List.of(breach.store()));
@@ -73,9 +76,9 @@ final class SlicedMmuRules {
         if (flush != null) {
             events.add(flush);
         }
-        MmuEvent laterEvent = breach.other();
-        if (laterEvent != null) {
-            events.add(laterEvent);
+        MmuEvent mistimedEvent = breach.other();
+        if (mistimedEvent != null) {
+            events.add(mistimedEvent);
         }
         return events;
     }
@@ -94,22 +97,25 @@ final class SlicedMmuRules {
         if (!isFirstPass) {
             keepStacksOfBreachEvents(slice);
         }
-        MmuChecks.Feed checker = ruleChecker;
-        if (checker == null) {
-            bbmLevel = slice.bbmLevel();
-            // Certain system calls are exempt from a rule: for example, MADV_FREE may drop a dirty bit. We do not know
-            // which calls the running program makes, so all exemptions are granted.
-            checker = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
-            ruleChecker = checker;
-        }
-        MmuChecks checks = checker.applyUntilFailure(slice.events());
-        rulesForReview = checks.forReview();
-        Breach found = checks.firstFailure();
+        MmuChecks results = ruleCheckerFor(slice).applyUntilFailure(slice.events());
+        rulesForReview = results.forReview();
+        Breach found = results.firstFailure();
         breach = found;
         if (found == null || isFirstPass) {
             return null;
         }
         return BreachReport.of(found, this::originOf, runner.symbols());
+    }
+
+    /** Returns the {@link #ruleChecker}, and creates it at the first slice. */
+    private MmuChecks.Feed ruleCheckerFor(MmuTrace slice) {
+        if (ruleChecker == null) {
+            bbmLevel = slice.bbmLevel();
+            // Certain system calls are exempt from a rule: for example, MADV_FREE may drop a dirty bit. We do not know
+            // which calls the running program makes, so all exemptions are granted.
+            ruleChecker = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
+        }
+        return ruleChecker;
     }
 
     private void keepStacksOfBreachEvents(MmuTrace slice) {

@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the page's PTE before the read. For example, if the page was swapped out and the read returns wrong tags, then
  * {@code NoLostTags} is broken. The names of the invariants go into statistics and into the messages of failures.
  *
- * @param descriptors the raw PTEs of one process before the read, one for each base page that the program tests
+ * @param descriptors the raw PTEs of one process, one for each base page that the program tests. They were recorded
+ *     between two calls, and the methods are about the <i>next call</i>, which may read pages
  * @param memory the specification's view of the program: its settings, and the VMAs that it should have
  * @param mm the number of the process
  * @param pageSize in bytes
@@ -35,16 +36,21 @@ public record ReadInvariants(long[] descriptors, Memory memory, int mm, int page
         NOT_PRESENT("was not present", "NoLostData", "NoLostTags"),
         EMPTY("had an empty PTE", "EmptyEntryReadsZero", "EmptyEntryReadsZero");
 
-        /** Says in the message of a failure what state the page was in, as in "it was mapped". */
-        private final String text;
+        /** For the message of a failure, such as "; it was mapped". */
+        private final String pastTense;
 
         private final String dataInvariant;
         private final String tagInvariant;
 
-        PteState(String text, String dataInvariant, String tagInvariant) {
-            this.text = text;
+        PteState(String pastTense, String dataInvariant, String tagInvariant) {
+            this.pastTense = pastTense;
             this.dataInvariant = dataInvariant;
             this.tagInvariant = tagInvariant;
+        }
+
+        /** Returns a remark such as "; it was not present (NoLostTags)". */
+        String remark(String brokenInvariant) {
+            return "; it " + pastTense + " (" + brokenInvariant + ")";
         }
     }
 
@@ -68,15 +74,15 @@ public record ReadInvariants(long[] descriptors, Memory memory, int mm, int page
         if (!readsData && !readsTags) {
             return;
         }
-        for (int page = 0; page < nextCall.len(); page++) {
-            PteState state = pteStateBefore(nextCall, page);
+        for (int offset = 0; offset < nextCall.len(); offset++) {
+            PteState state = pteStateBefore(nextCall, offset);
             if (state == null) {
                 continue;
             }
             if (readsData) {
                 onChecked.accept(state.dataInvariant);
             }
-            if (readsTags && seesTags(nextCall, page)) {
+            if (readsTags && seesTags(nextCall, offset)) {
                 onChecked.accept(state.tagInvariant);
             }
         }
@@ -86,8 +92,8 @@ public record ReadInvariants(long[] descriptors, Memory memory, int mm, int page
      * Whether a read of tags gets real tags. A process gets real tags only from a mapping with MTE. Some calls make the
      * read from inside a KVM guest, which always gets real tags.
      */
-    private boolean seesTags(Call read, int page) {
-        return read.type().isByKvmGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
+    private boolean seesTags(Call read, int offset) {
+        return read.type().isByKvmGuest() || memory.vma(mm, read.va() + offset).has(Vma.Flag.MTE);
     }
 
     /**
@@ -100,28 +106,28 @@ public record ReadInvariants(long[] descriptors, Memory memory, int mm, int page
             return "";
         }
         return switch (wrong.kind()) {
-            case LOST_DATA, WRONG_DATA -> "; it " + state.text + " (" + state.dataInvariant + ")";
-            case LOST_TAGS, WRONG_TAGS -> "; it " + state.text + " (" + state.tagInvariant + ")";
+            case LOST_DATA, WRONG_DATA -> state.remark(state.dataInvariant);
+            case LOST_TAGS, WRONG_TAGS -> state.remark(state.tagInvariant);
             case WRONG_FAULT, WRONG_RESULT, WRONG_VMLCK -> "";
         };
     }
 
     /**
-     * Returns the state of the PTE for one page of the next call. {@code page} counts from the call's first page.
-     * Returns null if the state is unknown, because the call is made by another process or races with other calls. Also
-     * returns null if the page is not readable.
+     * Returns the state of the PTE for one page of the next call. {@code offset} counts pages from the call's first
+     * page. Returns null if the state is unknown, because the call is made by another process or races with other
+     * calls. Also returns null if the page is not readable.
      */
-    private @Nullable PteState pteStateBefore(Call nextCall, int page) {
-        int va = nextCall.va() + page;
+    private @Nullable PteState pteStateBefore(Call nextCall, int offset) {
+        int page = nextCall.va() + offset;
         // With hugetlb, a page of the program is a huge page. Its first descriptor stands for it.
         int hugetlbOrder = memory.setup().get(Arg.HUGETLB);
-        int index = va << hugetlbOrder;
+        int descriptorIndex = page << hugetlbOrder;
         boolean accessesTheseTables = nextCall.mm() == mm && nextCall.type().takes(Arg.VA);
-        if (!accessesTheseTables || nextCall.has(Arg.RACE) || index >= descriptors.length) {
+        if (!accessesTheseTables || nextCall.has(Arg.RACE) || descriptorIndex >= descriptors.length) {
             return null;
         }
-        Vma vma = memory.vma(mm, va);
-        long descriptor = descriptors[index];
+        Vma vma = memory.vma(mm, page);
+        long descriptor = descriptors[descriptorIndex];
         if (!vma.permits(Vma.Flag.READ)) {
             return null;
         }

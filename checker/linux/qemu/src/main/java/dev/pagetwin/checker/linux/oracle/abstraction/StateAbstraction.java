@@ -26,7 +26,7 @@ import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * Translates the state of a real kernel into a state of the specification, so that the specification's invariants can
@@ -79,9 +79,10 @@ public final class StateAbstraction {
     private static Bounds sizeFor(GuestState guest) {
         int frames = Math.max(1, guest.frames().size());
         int slots = Math.max(1, guest.slots().size());
+        // Address n holds mapping n, and also the pin of frame n.
         int vas = Math.max(frames, guest.mappings().size());
         int fileOffsets = frames + slots;
-        // Only these four numbers matter here.
+        // The translation has no data, tag values or large folios, so the other bounds are minimal.
         return new Bounds(
                 /* mms= */ 1,
                 vas,
@@ -115,6 +116,7 @@ public final class StateAbstraction {
             machine = machine.withFile(machine.file().with(Offset.of(id.index()), new FileEntry.Resident(id)));
         } else if (frame.is(Flag.PINNED)) {
             Mm mm = machine.mm(MM);
+            // A pin needs an address. The frame's number serves as one, although the page is not placed there.
             PinnedPage pin = new PinnedPage(id, /* write= */ false, /* placed= */ false);
             machine = machine.withMm(MM, mm.withPins(mm.pins().with(Va.of(id.index()), pin)));
         }
@@ -138,9 +140,9 @@ public final class StateAbstraction {
     }
 
     /**
-     * Returns the state of a slot. The kernel's mark "cached" can mean two things: a page in the swap cache has the
-     * slot, or the slot is unused and waits in the per-CPU swap slot cache. The plugin does not search the swap cache.
-     * So the second meaning is assumed unless one of the reported frames has the slot.
+     * Returns the state of a slot. The kernel marks a slot as "cached" in two cases: a page in the swap cache has the
+     * slot, or the slot is unused and waits in a per-CPU slot cache. The plugin sees only the mark. So we look for a
+     * frame that has the slot. If there is none, we assume the second case.
      */
     private SlotState slotState(SlotId id, Use use) {
         if (use == Use.FREE) {
@@ -170,19 +172,17 @@ public final class StateAbstraction {
 
     /** Returns the machine's number for the frame with a PFN of the real kernel. */
     private Pfn pfnOf(long kernelPfn) {
-        return Pfn.of(
-                indexOfFirst(guest.frames().size(), i -> guest.frames().get(i).pfn() == kernelPfn));
+        return Pfn.of(indexOfFirst(guest.frames(), frame -> frame.pfn() == kernelPfn));
     }
 
     /** Returns the machine's number for the slot with a swap entry of the real kernel. */
     private SlotId slotIdOf(long entry) {
-        return SlotId.of(
-                indexOfFirst(guest.slots().size(), i -> guest.slots().get(i).entry() == entry));
+        return SlotId.of(indexOfFirst(guest.slots(), slot -> slot.entry() == entry));
     }
 
-    private static int indexOfFirst(int size, IntPredicate test) {
-        for (int i = 0; i < size; i++) {
-            if (test.test(i)) {
+    private static <T> int indexOfFirst(List<T> reported, Predicate<T> condition) {
+        for (int i = 0; i < reported.size(); i++) {
+            if (condition.test(reported.get(i))) {
                 return i;
             }
         }
