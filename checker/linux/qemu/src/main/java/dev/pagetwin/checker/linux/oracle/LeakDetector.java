@@ -180,7 +180,7 @@ public final class LeakDetector {
     public List<Program> findSuspects(Set<? extends LeakCounter> counters) {
         List<Program> suspects = new ArrayList<>();
         Call firstSetup = programs.get(0).setup();
-        Usage before = countersWithoutCalls(LeakRounds.neutralSetup(firstSetup));
+        Usage before = countersWithoutCalls(LeakRounds.setupThatUndoes(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
             boolean hasCrashed = runner.runNext(program, /* profile= */ false).hasCrashed();

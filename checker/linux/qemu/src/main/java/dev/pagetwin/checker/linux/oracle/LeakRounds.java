@@ -78,19 +78,19 @@ final class LeakRounds {
 
     /** Undoes the settings of the program that has just run with this setup, and reads the counters. */
     CounterReading readCountersAfter(Call setup) {
-        return CounterReader.settleAndRead(runner, neutralSetup(setup));
+        return CounterReader.settleAndRead(runner, setupThatUndoes(setup));
     }
 
     /** The settings that are in force while the counters are read after a round. */
     Call setupWhileReading() {
-        return neutralSetup(lastSetup);
+        return setupThatUndoes(lastSetup);
     }
 
     /**
      * The setup that undoes a program's settings. The swap device stays, since a swapoff would free leaked MTE tags,
      * and so hide their leak.
      */
-    static Call neutralSetup(Call setup) {
+    static Call setupThatUndoes(Call setup) {
         return Runner.bootSetup(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
     }
 }

@@ -32,7 +32,7 @@ public record Monitoring(MmuChecks rules, StateChecks invariants) {
     }
 
     /** Returns these results with the counts of invariants that were checked elsewhere. */
-    Monitoring plus(Map<String, Long> reached) {
+    Monitoring plusCheckCounts(Map<String, Long> reached) {
         return new Monitoring(rules, invariants.plus(reached));
     }
 }

@@ -45,7 +45,7 @@ public record Outcome(
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
         CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
         Outcome ofCalls = judge.judge();
-        Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(judge.checksMade());
+        Monitoring monitoring = Monitoring.of(program.calls(), trace).plusCheckCounts(judge.checksMade());
         Failure brokenInvariant = monitoring.invariants().failure();
         Outcome outcome = new Outcome(
                 program,

@@ -91,7 +91,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         int endOfLastBlock = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> hugetlbOrder();
-            Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
+            Descriptor pte = MmuTrace.decodeIfValid(descriptors[i], pageSize);
             // A PTE that gives user space no access fits any VMA.
             String conflict = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
             if (conflict != null) {
@@ -142,7 +142,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> onChecked) {
         List<@Nullable Descriptor> block = new ArrayList<>();
         for (int i = first; i < end; i++) {
-            block.add(i < 0 ? null : MmuTrace.leaf(descriptors[i], pageSize));
+            block.add(i < 0 ? null : MmuTrace.decodeIfValid(descriptors[i], pageSize));
         }
         for (ContpteRule rule : ContpteRule.values()) {
             onChecked.accept(rule.title());

@@ -187,7 +187,7 @@ public final class Runner implements AutoCloseable {
      * like {@link #pauseAfter(Program)}. If the kernel crashes before that program starts, returns the outcome of the
      * earlier program.
      */
-    public Outcome pauseAfter(Program earlier, Program program) {
+    public Outcome runEarlierThenPauseAfter(Program earlier, Program program) {
         reset(program.setup());
         Outcome ofEarlier = runNext(earlier, /* profile= */ false);
         if (ofEarlier.hasCrashed()) {

@@ -135,7 +135,7 @@ public final class MeteredKernel {
      */
     public Observed observe(@Nullable Program earlier, Program prefix, Program whole) {
         int callNumber = prefix.calls().size() + 1;
-        Outcome afterPrefix = earlier == null ? enter(prefix) : forgetPrefixAndGetRunner().pauseAfter(earlier, prefix);
+        Outcome afterPrefix = earlier == null ? enter(prefix) : forgetPrefixAndGetRunner().runEarlierThenPauseAfter(earlier, prefix);
         if (!afterPrefix.isPaused()) {
             return observed(afterPrefix, whole, callNumber, /* countersBefore= */ Map.of());
         }

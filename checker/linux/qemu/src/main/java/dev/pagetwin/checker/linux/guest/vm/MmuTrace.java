@@ -96,7 +96,7 @@ public final class MmuTrace {
      * Decodes the bits of an entry that maps memory: a PTE, or a PMD mapping, which is decoded as if it were a PTE.
      * Returns null for an invalid entry. {@code pageSize} is in bytes.
      */
-    public static @Nullable Descriptor leaf(long bits, int pageSize) {
+    public static @Nullable Descriptor decodeIfValid(long bits, int pageSize) {
         int pageBits = Integer.numberOfTrailingZeros(pageSize);
         // Setting PAGE_OR_TABLE turns the block descriptor of a PMD mapping into a page descriptor.
         return Arm64Decoder.descriptor(bits | Arm64Decoder.PAGE_OR_TABLE, pageBits, /* shift= */ pageBits);

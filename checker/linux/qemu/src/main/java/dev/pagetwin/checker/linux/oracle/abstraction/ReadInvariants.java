@@ -131,7 +131,7 @@ public record ReadInvariants(long[] descriptors, Memory memory, int mm, int page
         if (!vma.permits(Vma.Flag.READ)) {
             return null;
         }
-        Descriptor pte = MmuTrace.leaf(descriptor, pageSize);
+        Descriptor pte = MmuTrace.decodeIfValid(descriptor, pageSize);
         if (pte != null) {
             // In the VMAs that the specification knows, only the zero page has PTE_SPECIAL.
             if (pte.special()) {

@@ -162,7 +162,7 @@ public final class StateAbstraction {
     private Pte presentPte(Mapping mapping) {
         Pfn page = pfnOf(mapping.pfn());
         // Null for an invalid entry, which here is a PROT_NONE mapping.
-        Descriptor bits = MmuTrace.leaf(mapping.descriptor(), ANY_PAGE_SIZE);
+        Descriptor bits = MmuTrace.decodeIfValid(mapping.descriptor(), ANY_PAGE_SIZE);
         Prot prot = Prot.NONE;
         if (bits != null && bits.user()) {
             prot = bits.writable() ? Prot.RW : Prot.RO;

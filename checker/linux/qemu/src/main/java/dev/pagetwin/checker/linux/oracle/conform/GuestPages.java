@@ -137,7 +137,7 @@ public final class GuestPages {
 
     /** A present page, with the permissions and the MTE attribute of its descriptor. */
     private static AbstractPage present(long descriptor, Backing folio) {
-        Descriptor bits = MmuTrace.leaf(descriptor, PAGE_SIZE);
+        Descriptor bits = MmuTrace.decodeIfValid(descriptor, PAGE_SIZE);
         if (bits == null || !bits.user()) {
             return AbstractPage.of(Entry.PROT_NONE, folio);
         }
