@@ -70,7 +70,8 @@ public sealed interface ComparisonEvidence extends Evidence {
 
         @Override
         public String test() {
-            return (wasForbidden() ? "dropped refusal of " : "") + feature.name();
+            // If the base refuses the request on purpose, the patch has not added a feature, but removed a check.
+            return wasForbidden() ? "dropped refusal of " + feature.name() : feature.name();
         }
 
         @Override
@@ -144,13 +145,14 @@ public sealed interface ComparisonEvidence extends Evidence {
             int limits)
             implements ComparisonEvidence {
         public static ModelComparison of(ConformanceReport report, String release) {
+            int documentedLimits = report.titlesByLimit().keySet().size();
             return new ModelComparison(
                     release,
                     report.unexplainedTitles(),
                     report.staleTitles(),
                     report.comparedCalls(),
                     report.differingCalls(),
-                    report.titlesByLimit().size());
+                    documentedLimits);
         }
 
         @Override

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -109,15 +110,15 @@ public sealed interface GuestEvidence extends Evidence {
      * Whether the kernel has swap and MTE, which most tests need. Each feature was tried out by a small program, its
      * <i>probe</i>.
      */
-    record Prerequisites(Capabilities kernel) implements GuestEvidence {
+    record Prerequisites(Capabilities capabilities) implements GuestEvidence {
         private static final List<Feature> SWAP_DEVICES = List.of(Feature.ZRAM, Feature.BRD, Feature.LOOP);
 
         boolean hasSwapDevice() {
-            return SWAP_DEVICES.stream().anyMatch(kernel::has);
+            return SWAP_DEVICES.stream().anyMatch(capabilities::has);
         }
 
         boolean hasMte() {
-            return kernel.has(Feature.MTE);
+            return capabilities.has(Feature.MTE);
         }
 
         @Override
@@ -127,20 +128,24 @@ public sealed interface GuestEvidence extends Evidence {
 
         @Override
         public String message() {
-            // A feature also counts as missing if its probe did not finish, although the kernel may well have it. So
-            // check for that case before saying that the kernel lacks a swap device or MTE.
-            List<Feature> possiblyMissing = hasSwapDevice() ? List.of(Feature.MTE) : SWAP_DEVICES;
-            for (Feature feature : possiblyMissing) {
-                Capabilities.Reason reason = kernel.missing().get(feature);
+            if (!hasSwapDevice()) {
+                String noSwap = "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig);"
+                        + " with zram, " + capabilities.missing().get(Feature.ZRAM);
+                return describeUnfinishedProbe(SWAP_DEVICES).orElse(noSwap);
+            }
+            return describeUnfinishedProbe(List.of(Feature.MTE))
+                    .orElse(hasMte() ? "the kernel has swap and MTE" : "the kernel has no MTE (see setup --kconfig)");
+        }
+
+        /** A feature counts as missing if its probe did not finish, but the kernel may well have it. */
+        private Optional<String> describeUnfinishedProbe(List<Feature> features) {
+            for (Feature feature : features) {
+                Capabilities.Reason reason = capabilities.missing().get(feature);
                 if (reason != null && reason.cause() == Capabilities.Reason.Cause.UNFINISHED) {
-                    return "the probe of " + feature.name() + " did not complete: " + reason;
+                    return Optional.of("the probe of " + feature.name() + " did not complete: " + reason);
                 }
             }
-            if (!hasSwapDevice()) {
-                return "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig); with zram, "
-                        + kernel.missing().get(Feature.ZRAM);
-            }
-            return hasMte() ? "the kernel has swap and MTE" : "the kernel has no MTE (see setup --kconfig)";
+            return Optional.empty();
         }
     }
 

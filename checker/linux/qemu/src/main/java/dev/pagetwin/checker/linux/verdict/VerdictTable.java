@@ -64,7 +64,8 @@ public final class VerdictTable {
     /** The boot, and the probes. A probe is a small program that tests whether the kernel has a feature. */
     private static final List<VerdictRow> GUEST_ROWS = List.of(
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
-            // A crash at boot has kept the tests from running.
+            // A crash at boot has kept the tests from running. If the baseline lists that crash, it does not fail the
+            // run. This row then keeps the run from passing.
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
             // A BootRegression is a request at boot, such as a write to a sysfs file, that works only on the base.
@@ -100,15 +101,18 @@ public final class VerdictTable {
                     .then(FAIL, "It repeats, and nothing excuses it."),
             when(TriagedFailure.class, "there is a base", TriagedFailure::hasBase)
                     .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
+            // There is no base, because a single kernel is tested and not a patch.
             otherwise(TriagedFailure.class).then(FAIL, "The kernel has failed, even if only once."),
             // A litmus test is a short list of calls with expected outcomes. While it ran, one of the general checks
-            // (the oracles) has found a bug, such as a crash.
+            // (the oracles) has found a bug, such as a crash. That fails the test even if its outcomes are as expected.
             always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
+            // Here a patch is tested, but its base does not build or boot.
             always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
             always(FixedFailure.class).then(PASS, "Only the base fails."));
 
     /** Differences from the base. The option {@code --no-functional-change} claims that there are none. */
     private static final List<VerdictRow> BASE_COMPARISON_ROWS = List.of(
+            // Suppose that a patch breaks zswap. All tests of zswap are then skipped, so only this row can fail.
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
                     .then(FAIL, "The tests that need the feature would only be skipped."),
             otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),
@@ -140,7 +144,7 @@ public final class VerdictTable {
 
     /** Whether enough was tested. */
     private static final List<VerdictRow> EXTENT_ROWS = List.of(
-            // A search needs MIN_TESTS tests, or just one if it only replays saved files.
+            // A search must judge at least MIN_TESTS tests. If it only replays saved files, one test is enough.
             when(
                             SearchExtent.class,
                             "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
@@ -179,6 +183,8 @@ public final class VerdictTable {
                             input -> input.replay().end() == ReplayEnd.COMPLETED)
                     .then(FAIL, "The file is no counterexample for this kernel."),
             otherwise(NothingToShrink.class).then(INCONCLUSIVE, "The file did not run to its end."),
+            // shrink has found a shorter program that still fails when it runs from its first call. The only remaining
+            // question is whether that program could be saved in a file.
             when(ShrunkFile.class, "it was written", ShrunkFile::written)
                     .then(PASS, "It fails from the initial state."),
             otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."));
@@ -189,6 +195,8 @@ public final class VerdictTable {
      * boot, to vary its timing.
      */
     private static final List<VerdictRow> USER_PROGRAM_ROWS = List.of(
+            // The base excuses a problem that it has too, provided that the program has run to its end with the patch.
+            // But it does not excuse a new test's complaint: that test may need the patch, and fail on any base.
             when(
                             ProgramProblem.class,
                             "the base has it, the program ended, and it is no complaint of a new test",
@@ -207,10 +215,8 @@ public final class VerdictTable {
             when(ProgramProblem.class, "the baseline lists it", ProgramProblem::isListed)
                     .thenKnown("The kernel is known to have this bug."),
             otherwise(ProgramProblem.class).then(FAIL, "It repeats, and nothing excuses it."),
-            when(
-                            ProgramEnd.class,
-                            "a limit or a known failure has ended it",
-                            end -> end.reachedLimit() || !end.run().hasEnded())
+            // The "limit" here is the program's budget, and has nothing to do with the limits of the model.
+            when(ProgramEnd.class, "a limit or a known failure has ended it", VerdictTable::wasCutShort)
                     .then(INCONCLUSIVE, "The rest of the program did not run."),
             when(ProgramEnd.class, "a case has passed", ProgramEnd::passedAnyCase)
                     .then(PASS, "The program ran without a new problem."),
@@ -220,7 +226,7 @@ public final class VerdictTable {
     private static final List<VerdictRow> SERIES_ROWS = List.of(
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
             always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
-            // QEMU cannot test changed memory barriers. The last line of the report warns of that.
+            // QEMU cannot test changed memory barriers. The "last line" is that of the report, which warns the user.
             always(ChangedOrdering.class)
                     .then(SKIP, "The guest shows no weak memory ordering. The last line says so."));
 
@@ -238,6 +244,12 @@ public final class VerdictTable {
             .toList();
 
     private VerdictTable() {}
+
+    /** Whether a user's program has used up its budget, or has stopped for another reason before it could exit. */
+    private static boolean wasCutShort(ProgramEnd end) {
+        boolean hasExitedOrWasKilled = end.run().hasEnded();
+        return end.reachedLimit() || !hasExitedOrWasKilled;
+    }
 
     /** Returns the result of one observation. */
     public static TestResult judge(Evidence evidence) {

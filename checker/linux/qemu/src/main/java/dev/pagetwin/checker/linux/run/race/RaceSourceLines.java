@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.litmus.PreemptionPointFinder;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.series.coverage.SourceLookup;
+import dev.pagetwin.checker.linux.triage.cex.KernelCexText.PreemptionSite;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record RaceSourceLines(Runner runner, @Nullable SourceLookup sourceLookup) {
     /** The source lines before and after a preemption, if neither is known. */
-    private static final List<String> UNKNOWN_LINES = List.of("", "");
+    private static final PreemptionSite UNKNOWN_LINES = new PreemptionSite("", "");
 
     /** On each side of a preemption, at most this many accesses are examined to find one in mm or file system code. */
     private static final int MAX_ACCESSES_SEARCHED = 400;
@@ -30,7 +31,7 @@ public record RaceSourceLines(Runner runner, @Nullable SourceLookup sourceLookup
      * For the racing call at {@code index}, returns the source lines of two accesses to shared memory: the last before
      * the preemption, and the first after it. An unknown line is the empty string.
      */
-    public List<String> aroundPreemption(Program program, int index) {
+    public PreemptionSite aroundPreemption(Program program, int index) {
         SourceLookup sourceLines = sourceLookup;
         if (sourceLines == null) {
             return UNKNOWN_LINES;
@@ -54,7 +55,7 @@ public record RaceSourceLines(Runner runner, @Nullable SourceLookup sourceLookup
         points.accesses().tailMap(delay, /* inclusive= */ false).values().forEach(after::addAll);
         // Both lists must start with the access that is nearest to the preemption.
         Collections.reverse(before);
-        return List.of(nearestInMm(sourceLines, before), nearestInMm(sourceLines, after));
+        return new PreemptionSite(nearestInMm(sourceLines, before), nearestInMm(sourceLines, after));
     }
 
     /** The source line of the first of these instructions that is in mm or file system code; empty if there is none. */

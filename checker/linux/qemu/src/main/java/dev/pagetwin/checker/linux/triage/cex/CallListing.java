@@ -48,15 +48,15 @@ final class CallListing {
     }
 
     /** Lists only the races, with locations in the kernel's source; see {@link KernelCexText#races}. */
-    List<String> races(IntFunction<List<String>> locationsOfCall) {
+    List<String> races(IntFunction<KernelCexText.PreemptionSite> locationsOfCall) {
         List<String> lines = new ArrayList<>();
         int index = 0;
         for (Step step : program.steps()) {
             // A sleep is not preempted in the middle of any work, so its race has nothing to show.
             boolean isRaceToShow = step.isRace() && step.first().type() != CallType.SLEEP;
             if (isRaceToShow) {
-                List<String> locations = locationsOfCall.apply(index);
-                lines.addAll(raceLines(step, index + 1, locations.get(0), locations.get(1)));
+                KernelCexText.PreemptionSite site = locationsOfCall.apply(index);
+                lines.addAll(raceLines(step, index + 1, site.before(), site.after()));
             }
             index += step.calls().size();
         }

@@ -70,8 +70,8 @@ public final class KernelCexText {
 
     /** Formats the failing program, which is the last one: its heading, its settings and its numbered calls. */
     private static List<String> failingProgramLines(Finding finding) {
-        List<String> lines =
-                new ArrayList<>(KernelCex.headingLines(finding, finding.earlier().size()));
+        int programIndex = finding.earlier().size();
+        List<String> lines = new ArrayList<>(KernelCex.headingLines(finding, programIndex));
         lines.addAll(wrap("      ", finding.program().setup().toString()));
         lines.addAll(new CallListing(finding).allCalls());
         return lines;
@@ -150,6 +150,7 @@ public final class KernelCexText {
         CallTable.rows().forEach(row -> legend.put(row.type().text(), row.meaning()));
         Stream.of(Arg.values()).forEach(arg -> legend.put(arg.text() + "=", arg.meaning()));
         legend.keySet().retainAll(used);
+        // A page larger than 4K has more granules, but a test program uses only 256 of them.
         legend.put("granule", "16 bytes with one MTE tag; a page has 256 under test");
         return legend;
     }
@@ -181,13 +182,19 @@ public final class KernelCexText {
     }
 
     /**
+     * The locations in the kernel's source between which a racing call was preempted. An unknown location is empty.
+     *
+     * @param before the call's last access to shared memory before the preemption
+     * @param after its first such access afterwards
+     */
+    public record PreemptionSite(String before, String after) {}
+
+    /**
      * Formats only the races of a failing program.
      *
-     * @param locations takes the index of a race's first call, counted from 0. Returns a list of two locations in the
-     *     kernel's source: where that call was preempted, and where it goes on afterwards. A location that is not known
-     *     is an empty string.
+     * @param locations tells where a race's first call was preempted, given that call's index from 0
      */
-    public static List<String> races(Finding finding, IntFunction<List<String>> locations) {
+    public static List<String> races(Finding finding, IntFunction<PreemptionSite> locations) {
         return new CallListing(finding).races(locations);
     }
 

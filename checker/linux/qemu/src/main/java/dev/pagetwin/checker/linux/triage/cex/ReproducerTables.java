@@ -39,10 +39,25 @@ record ReproducerTables(
     /** The longest name of a test. */
     private static final int MAX_NAME_LENGTH = 60;
 
-    String toC() {
-        String safeName = name.replaceAll(UNSAFE_IN_NAME, "_");
-        return """
+    /** A row of zeros, by which the C code finds the end of a table. */
+    private static final String END_MARKER_ROW = "\t{}\n";
 
+    String toC() {
+        List<String> definitions = List.of(
+                testStruct(),
+                settingsTable(),
+                programTable(),
+                mustSucceedTable(),
+                checksTable(),
+                leakCountersTable(),
+                errnoNamesTable());
+        return "\n" + String.join("\n", definitions);
+    }
+
+    private String testStruct() {
+        String safeName = name.replaceAll(UNSAFE_IN_NAME, "_");
+        String shortName = safeName.substring(0, Math.min(safeName.length(), MAX_NAME_LENGTH));
+        return """
                 static struct test test = {
                 \t.name = "%s",
                 \t.page_size = %s,
@@ -50,70 +65,32 @@ record ReproducerTables(
                 \t.must_complete = %s,
                 \t.blind_spot = "%s",
                 };
-
-                /* Written at boot, before the swap devices are made. */
-                static const struct setting user_settings[] = {
-                %s\t{}
-                };
-
-                /* va, len, to and off count pages. len, granules and pages default to 1. */
-                static struct call program[] = {
-                %s};
-
-                /* If one of these fails, the run says nothing. */
-                static const u8 must_succeed[CALL_TYPES] = {
-                \t[CALL_SETUP] = 1,
-                %s};
-
-                static const struct check checks[] = {
-                \t/* call, field, first and last page, first and last granule, rule, values */
-                %s\t{}
-                };
-
-                static const struct leak_counter leak_counters[] = {
-                %s\t{}
-                };
-
-                /* From 1 on. */
-                static const char *const errno_names[] = {
-                \t%s
-                };
-                """.formatted(
-                        safeName.substring(0, Math.min(safeName.length(), MAX_NAME_LENGTH)),
-                        pageSize,
-                        expectsProcessDeath ? 1 : 0,
-                        mustComplete ? 1 : 0,
-                        blindSpot,
-                        settingRows(),
-                        programRows(),
-                        mustSucceedRows(),
-                        checks.stream().map(ReproducerCheck::toC).collect(Collectors.joining()),
-                        leakCounters.stream().map(this::leakCounterRow).collect(Collectors.joining()),
-                        String.join("\n\t", ReproducerComment.wrap(errnoNames())));
+                """.formatted(shortName, pageSize, expectsProcessDeath ? 1 : 0, mustComplete ? 1 : 0, blindSpot);
     }
 
-    private String settingRows() {
-        return settings.stream()
+    private String settingsTable() {
+        String rows = settings.stream()
                 .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
                 .collect(Collectors.joining());
+        return "/* Written at boot, before the swap devices are made. */\n"
+                + array("static const struct setting user_settings[]", rows + END_MARKER_ROW);
     }
 
-    /**
-     * The rows of {@code program[]}: first the setup, which holds the program's settings, and then each call. A row
-     * sets only the arguments that differ from their defaults.
-     */
-    private String programRows() {
-        StringBuilder text = new StringBuilder(programRow(0, program.setup()));
+    /** Row 0 is the setup, which holds the program's settings. Row n is call n. */
+    private String programTable() {
+        StringBuilder rows = new StringBuilder(programRow(0, program.setup()));
         for (int number = 1; number <= program.calls().size(); number++) {
-            text.append(programRow(number, program.calls().get(number - 1)));
+            rows.append(programRow(number, program.calls().get(number - 1)));
         }
-        return text.toString();
+        return "/* va, len, to and off count pages. len, granules and pages default to 1. */\n"
+                + array("static struct call program[]", rows.toString());
     }
 
     private static String programRow(int index, Call call) {
         StringBuilder text = new StringBuilder("\t[" + index + "] = { .type = CALL_" + call.type());
         for (Arg arg : call.type().args()) {
-            if (call.has(arg)) {
+            boolean differsFromDefault = call.has(arg);
+            if (differsFromDefault) {
                 text.append(", ." + Output.lowerCaseName(arg) + " = " + cConstant(arg, call.get(arg)));
             }
         }
@@ -122,24 +99,43 @@ record ReproducerTables(
 
     /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
     private static String cConstant(Arg arg, int value) {
-        // words() has the names of an argument's values. A number has none, and a flag has "no" and "yes".
-        boolean isNumberOrFlag = arg.words().isEmpty() || arg.words().contains("yes");
-        return isNumberOrFlag
-                ? Integer.toString(value)
-                : "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
+        List<String> valueNames = arg.words();
+        boolean isNumber = valueNames.isEmpty();
+        boolean isYesNoFlag = valueNames.contains("yes");
+        if (isNumber || isYesNoFlag) {
+            return Integer.toString(value);
+        }
+        return "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
     }
 
-    /** The rows of {@code must_succeed[]}: the types of the calls that are neither expected nor allowed to fail. */
-    private String mustSucceedRows() {
-        // A call is expected to fail if it has Arg.ERROR, or if it makes an invalid request on purpose (testsRefusal).
-        // In a program with Arg.UNCHECKED, the specification does not define the results, so any call may fail.
-        return program.calls().stream()
-                .filter(call -> !call.has(Arg.ERROR) && !call.type().testsRefusal())
+    /** The types of call whose failure makes the reproducer abandon its run, which then neither passes nor fails. */
+    private String mustSucceedTable() {
+        String rows = program.calls().stream()
+                .filter(this::mustSucceed)
                 .map(Call::type)
-                .filter(type -> !type.mayReturnError() && !program.uses(Arg.UNCHECKED))
                 .distinct()
                 .map(type -> "\t[CALL_" + type + "] = 1,\n")
                 .collect(Collectors.joining());
+        return "/* If one of these fails, the run says nothing. */\n"
+                + array("static const u8 must_succeed[CALL_TYPES]", "\t[CALL_SETUP] = 1,\n" + rows);
+    }
+
+    private boolean mustSucceed(Call call) {
+        boolean isMeantToFail = call.has(Arg.ERROR) || call.type().testsRefusal();
+        // With the setting unchecked=yes, the specification does not define the result of any call.
+        boolean isAllowedToFail = call.type().mayReturnError() || program.uses(Arg.UNCHECKED);
+        return !isMeantToFail && !isAllowedToFail;
+    }
+
+    private String checksTable() {
+        String columnNames = "\t/* call, field, first and last page, first and last granule, rule, values */\n";
+        String rows = checks.stream().map(ReproducerCheck::toC).collect(Collectors.joining());
+        return array("static const struct check checks[]", columnNames + rows + END_MARKER_ROW);
+    }
+
+    private String leakCountersTable() {
+        String rows = leakCounters.stream().map(this::leakCounterRow).collect(Collectors.joining());
+        return array("static const struct leak_counter leak_counters[]", rows + END_MARKER_ROW);
     }
 
     /** Returns the initializer of a {@code struct leak_counter} of reproducer.h; empty if there is no such counter. */
@@ -148,8 +144,9 @@ record ReproducerTables(
         if (counter == null) {
             return "";
         }
-        // The unit is empty, or " kB" with its leading space.
-        String label = counter.unit().isEmpty() ? counterName : counterName + " in" + counter.unit();
+        String label = counter.unit().isEmpty()
+                ? counterName
+                : counterName + " in " + counter.unit().strip();
         StringBuilder text = new StringBuilder("\t{ \"" + label + "\", {\n");
         // A counter is a sum of terms. Each term is a factor times a number, which is found by its key in a file such
         // as /proc/meminfo.
@@ -159,8 +156,16 @@ record ReproducerTables(
         return text.append("\t} },\n").toString();
     }
 
-    /** The names of the common errnos as C strings, separated by commas. */
-    private static String errnoNames() {
-        return Errno.commonNames().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
+    /** The names of the common errnos. The first element is the name of errno 1. */
+    private static String errnoNamesTable() {
+        String names =
+                Errno.commonNames().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
+        String rows = "\t" + String.join("\n\t", ReproducerComment.wrap(names)) + "\n";
+        return "/* From 1 on. */\n" + array("static const char *const errno_names[]", rows);
+    }
+
+    /** The C definition of an array. Each of the rows must end with a newline. */
+    private static String array(String declaration, String rows) {
+        return declaration + " = {\n" + rows + "};\n";
     }
 }

@@ -31,6 +31,7 @@ final class ChangeGrouping {
     /** The transitions that are in no change yet, shortest first. */
     private final List<Transition> ungrouped;
 
+    /** Tells what still differs in each transition, leaving out noise and what earlier changes have reported. */
     private final UnreportedDifferences differences;
 
     ChangeGrouping(Comparer comparer, List<Transition> transitions) {
@@ -41,10 +42,10 @@ final class ChangeGrouping {
 
     List<Change> group() {
         List<Change> changes = new ArrayList<>();
-        for (String observable = nextObservable(); observable != null; observable = nextObservable()) {
-            List<Transition> members = transitionsDifferingIn(observable);
+        for (String name = nextObservableName(); name != null; name = nextObservableName()) {
+            List<Transition> members = transitionsDifferingIn(name);
             if (!members.isEmpty()) {
-                changes.add(extractChange(observable, members));
+                changes.add(extractChange(name, members));
             }
         }
         return changes;
@@ -56,7 +57,7 @@ final class ChangeGrouping {
     }
 
     /** Step 1: returns the name of the observable for the next change, or null if no difference is left. */
-    private @Nullable String nextObservable() {
+    private @Nullable String nextObservableName() {
         ungrouped.removeIf(transition -> differences.of(transition).isEmpty());
         Map<Observable, Integer> counts = countTransitionsPerObservable();
         Comparator<Observable> order = Comparator.comparingInt(ChangeGrouping::rank)
@@ -94,15 +95,12 @@ final class ChangeGrouping {
      * Step 2: returns the transitions in which an observable differs. Once one transition has confirmed the difference,
      * the later transitions are accepted without running them again.
      */
-    private List<Transition> transitionsDifferingIn(String observable) {
+    private List<Transition> transitionsDifferingIn(String observableName) {
         List<Transition> members = new ArrayList<>();
         for (Transition transition : ungrouped) {
-            boolean isConfirmed = !members.isEmpty();
-            if (!isConfirmed && differsIn(transition, observable)) {
-                differences.rerunToDropNoise(transition);
-            }
-            // The rerun may have shown that the difference was noise.
-            if (differsIn(transition, observable)) {
+            boolean needsConfirmation = members.isEmpty();
+            if (differsIn(transition, observableName)
+                    && (!needsConfirmation || rerunConfirms(transition, observableName))) {
                 members.add(transition);
             }
         }
@@ -110,30 +108,34 @@ final class ChangeGrouping {
     }
 
     /** Step 3: creates a {@link Change} from these transitions, and removes what it covers from the grouping. */
-    private Change extractChange(String observable, List<Transition> members) {
-        Transition example = chooseExample(members.get(0), observable);
-        Change change = Change.of(comparer.features(), observable, example, differences.of(example), members);
+    private Change extractChange(String observableName, List<Transition> members) {
+        Transition example = chooseExample(members.get(0), observableName);
+        Change change = Change.of(comparer.features(), observableName, example, differences.of(example), members);
         if (hasMajorDifference(example)) {
-            ungrouped.removeIf(transition -> differsIn(transition, observable));
+            ungrouped.removeIf(transition -> differsIn(transition, observableName));
         } else {
-            // The example differs only in minor things, such as a counter. A counter may differ in every transition, so
-            // removing all members could hide a major difference. Keep the members that have one, and from now on
-            // ignore the observables that this change reports.
-            ungrouped.removeIf(transition -> differsIn(transition, observable) && !hasMajorDifference(transition));
+            // Suppose that a counter differs in every transition, and one of them also has different data. The change
+            // about the counter must not hide that. So that transition stays, and only its counter counts as reported.
+            ungrouped.removeIf(transition -> differsIn(transition, observableName) && !hasMajorDifference(transition));
             differences.markReported(change.observableNames());
         }
         return change;
     }
 
     /** The transition for the report: a simplified form of the shortest, if that confirms the difference. */
-    private Transition chooseExample(Transition shortest, String observable) {
-        Transition simplified = comparer.simplify(shortest, observable);
-        differences.rerunToDropNoise(simplified);
-        return differsIn(simplified, observable) ? simplified : shortest;
+    private Transition chooseExample(Transition shortest, String observableName) {
+        Transition simplified = comparer.simplify(shortest, observableName);
+        return rerunConfirms(simplified, observableName) ? simplified : shortest;
     }
 
-    private boolean differsIn(Transition transition, String observable) {
-        return differences.include(transition, observable);
+    /** Runs a transition again, and returns whether the observable still differs. */
+    private boolean rerunConfirms(Transition transition, String observableName) {
+        differences.rerunToDropNoise(transition);
+        return differsIn(transition, observableName);
+    }
+
+    private boolean differsIn(Transition transition, String observableName) {
+        return differences.include(transition, observableName);
     }
 
     /** Whether a transition differs in a call's result, in data or in the state of a page. */

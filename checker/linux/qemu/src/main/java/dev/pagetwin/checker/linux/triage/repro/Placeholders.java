@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.triage.repro;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
@@ -68,8 +69,9 @@ final class Placeholders {
         values.put("pointer", rangeStart);
         values.put("range", rangeStart + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
-        // Whether an mremap moves its range, or only resizes it.
-        values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
+        // Only the template of mremap uses this. An mremap whose destination is its source only resizes the range.
+        boolean movesRange = call.get(Arg.TO) != call.va();
+        putFlag("moves", movesRange);
     }
 
     /**
@@ -91,73 +93,100 @@ final class Placeholders {
 
     /** Adds the address that a load or store accesses, and the value that a store writes. */
     private void putAccess() {
-        boolean coversSeveralPages = call.has(Arg.LEN);
-        boolean coversSeveralGranules = call.has(Arg.GRANULES);
-        String page = tagged(coversSeveralPages ? pageInLoop() : "PAGE({va})", call.get(Arg.VA_TAG));
-        String granule = coversSeveralGranules ? "g" : "{granule}";
-        boolean namesGranule = call.has(Arg.GRANULE) || coversSeveralGranules;
-        values.put("at", namesGranule ? page + " + GRANULE(" + granule + ")" : page);
-        values.put("value", storedValue(granule));
+        values.put("at", accessedAddress());
+        values.put("value", storedValue());
     }
 
-    private String pageInLoop() {
+    /** Returns a C expression such as {@code PAGE(i) + GRANULE(g)}. The offset of granule 0 is left out. */
+    private String accessedAddress() {
+        String page = tagged(pageAddress(), call.get(Arg.VA_TAG));
+        boolean needsOffset = call.get(Arg.GRANULE) != 0 || loopsOverGranules();
+        return needsOffset ? page + " + GRANULE(" + granuleNumber() + ")" : page;
+    }
+
+    private String pageAddress() {
+        if (!loopsOverPages()) {
+            return "PAGE({va})";
+        }
         return call.va() == 0 ? "PAGE(i)" : "PAGE({va} + i)";
+    }
+
+    private String granuleNumber() {
+        return loopsOverGranules() ? "g" : "{granule}";
+    }
+
+    private boolean loopsOverPages() {
+        return call.get(Arg.LEN) != 1;
+    }
+
+    private boolean loopsOverGranules() {
+        return call.get(Arg.GRANULES) != 1;
     }
 
     /**
      * Returns the C expression for the data or tag that a call stores, which may vary by page and by granule. For
      * example, tag 3 that varies in both ways gives {@code (3 + i + g + g / 16) % 16}.
      */
-    private String storedValue(String granule) {
+    private String storedValue() {
         boolean storesTags = call.type().takes(Arg.TAG);
+        int possibleValues = storesTags ? Content.TAGS : Content.WRITABLE_BYTES;
         List<String> terms = new ArrayList<>(List.of(storesTags ? "{tag}" : "{data}"));
         // With "vary", the value counts up from page to page, and i is the index of the page.
-        if (call.has(Arg.VARY) && call.has(Arg.LEN)) {
+        if (call.has(Arg.VARY) && loopsOverPages()) {
             terms.add("i");
         }
         if (call.is(Arg.VARY, "by-granule")) {
-            terms.add(granule);
+            terms.add(granuleNumber());
             // There are only 16 tags. Adding granule / 16 keeps the pattern from repeating every 16 granules.
-            terms.add(granule + " / " + Content.TAGS);
+            terms.add(granuleNumber() + " / " + Content.TAGS);
         }
         if (terms.size() == 1) {
             return terms.get(0);
         }
-        // Data must stay below 255 (TORN), which pagetwin reserves to mean a granule with mixed bytes.
-        int modulus = storesTags ? Content.TAGS : Content.TORN;
-        return "(" + String.join(" + ", terms) + ") % " + modulus;
+        return "(" + String.join(" + ", terms) + ") % " + possibleValues;
     }
 
     /** Adds the sizes that the C helper functions need. They are the same for all calls. */
     private void putSizes() {
-        // The size in bytes of what the program calls a page. Arg.HUGETLB is the order of a hugetlb page, or else 0.
-        long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        int hugetlbOrder = program.setup().get(Arg.HUGETLB); // 0 without hugetlb
+        // A program that uses hugetlb counts in huge pages, so its "page" can be larger than the kernel's.
+        long bytesPerProgramPage = (long) cex.pageSize() << hugetlbOrder;
         values.put("page-size", cex.pageSize());
-        values.put("unit", unit);
-        values.put("unit-kb", unit / 1024);
+        values.put("unit", bytesPerProgramPage);
+        values.put("unit-kb", bytesPerProgramPage / 1024);
         // A test program uses only 256 granules of a page. In a larger page, the C macro GRANULE spreads them evenly.
-        values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
+        boolean spreadsGranules = bytesPerProgramPage > SMALLEST_PAGE_SIZE;
+        putFlag("spread", spreadsGranules);
 
-        List<String> processNames = Arg.MM.words();
         // For each page of the program, the hugetlb pool needs two pages for each process (a private copy and a
         // reservation), and one page for the mapped file.
-        int poolPages = (2 * processNames.size() + 1) * program.setup().get(Arg.PAGES);
+        int poolPages = (2 * Memory.PROCESSES + 1) * program.setup().get(Arg.PAGES);
         values.put("pool-size", poolPages);
     }
 
-    /** Adds the data values that have a special meaning. */
+    /**
+     * Adds the data values that have a special meaning. A store of {@code data=7} writes a fixed pattern. But the
+     * values 201 to 254 stand for <i>noise</i>: pseudo-random bytes, which do not compress.
+     */
     private void putDataEncoding() {
-        // The byte that fills the source of UFFDIO_COPY.
-        values.put("copied", Content.COPIED);
-        // A data value from this one on is stored as pseudo-random bytes, which do not compress.
-        values.put("noise", Content.NOISE);
-        // Whether the program may store such a value.
-        values.put("noisy", program.calls().stream().anyMatch(Placeholders::storesNoise) ? 1 : 0);
+        int lowestNoiseValue = Content.NOISE;
+        values.put("noise", lowestNoiseValue);
+        // The C code that generates noise is included only if the program needs it.
+        putFlag("noisy", program.calls().stream().anyMatch(Placeholders::mayStoreNoise));
+        int byteThatUffdCopyWrites = Content.COPIED;
+        values.put("copied", byteThatUffdCopyWrites);
     }
 
-    /** Whether a call may store data that stands for pseudo-random bytes; see {@link Content#NOISE}. */
-    private static boolean storesNoise(Call call) {
-        return call.type().takes(Arg.DATA) && (call.get(Arg.DATA) >= Content.NOISE || call.is(Arg.VARY, "by-granule"));
+    private static boolean mayStoreNoise(Call call) {
+        boolean startsWithNoise = call.get(Arg.DATA) >= Content.NOISE;
+        // A value that counts up over the 256 granules of a page can reach the noise values from any start.
+        boolean mayCountUpToNoise = call.is(Arg.VARY, "by-granule");
+        return call.type().takes(Arg.DATA) && (startsWithNoise || mayCountUpToNoise);
+    }
+
+    /** Adds a condition, by which a template chooses between two texts. */
+    private void putFlag(String name, boolean isTrue) {
+        values.put(name, isTrue ? 1 : 0);
     }
 
     private void putTestName() {

@@ -41,14 +41,9 @@ import java.util.Map;
  *
  * @param builder compiles C programs for the guest
  * @param scratch a directory for temporary files
+ * @param stop tells when to stop waiting for a running reproducer
  */
 public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
-    /**
-     * Matches all of /proc/swaps. The heading has no slash, so the first slash starts the path of the first swap
-     * device. Group 1 is that path.
-     */
-    private static final String FIRST_SWAP_DEVICE = "(?s)[^/]*(\\S*).*";
-
     /**
      * The guest runs a program in time slices of about four million instructions each. A reproducer gets one slice, and
      * at most this many more.
@@ -56,7 +51,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     private static final int MAX_FURTHER_SLICES = 100;
 
     /**
-     * A C program for the report.
+     * The result for the report: the source of the chosen C program, whether short or long.
      *
      * @param note how a short program was confirmed, or why the long reproducer is given instead
      */
@@ -88,10 +83,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     private Reproducer confirmedShortReproducer(KernelCex cex, Runner patched, Runner base) throws NoShortReproducer {
         ShortReproducer reproducer = ShortReproducer.of(cex, patched);
         Call setup = cex.finding().program().setup();
-        // The reproducer may take the swap device as an argument. Enable that device, and ask the guest for its path.
-        patched.run(programThatSelectsSwap(setup));
-        String device = patched.vm().read("/proc/swaps").allText().replaceFirst(FIRST_SWAP_DEVICE, "$1");
-        List<String> arguments = reproducer.argumentsWith(device);
+        List<String> arguments = reproducer.argumentsWith(findSwapDevice(patched, setup));
         Map<String, byte[]> files = compile("reproducer.c", reproducer.source(), arguments);
 
         String output = run(patched, files, setup);
@@ -101,12 +93,22 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         }
         requireResult(KtapResult.OK, run(base, files, setup), "on the base");
 
-        String note = "It has " + reproducer.source().lines().count() + " lines, "
-                + (kernelHasStopped ? "does not end" : "fails") + " with the patch and passes on the base.";
+        // A program that stops the kernel never gets to print that it has failed.
+        String outcomeWithPatch = kernelHasStopped ? "does not end" : "fails";
+        String note = "It has " + reproducer.source().lines().count() + " lines, " + outcomeWithPatch
+                + " with the patch and passes on the base.";
         if (!arguments.isEmpty()) {
             note += "\nIts arguments in the guest: " + String.join(" ", arguments);
         }
         return new Reproducer(reproducer.source(), note);
+    }
+
+    /** Returns the path of the program's swap device in the guest. The reproducer may need it as an argument. */
+    private static String findSwapDevice(Runner runner, Call setup) {
+        enableSwapDevice(runner, setup);
+        String swaps = runner.vm().read("/proc/swaps").allText();
+        // The file's heading has no slash, so the first slash starts the first path.
+        return swaps.replaceFirst("(?s)[^/]*(?<path>\\S*).*", "${path}");
     }
 
     /**
@@ -152,11 +154,12 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     /**
-     * Returns a test program without calls, which only selects the swap device of {@code setup}, the settings of the
-     * failing program. The reproducer has to make every other setting itself.
+     * Enables the swap device of the failing program's {@code setup}, by running a test program without calls. The
+     * reproducer has to make every other setting itself.
      */
-    private static Program programThatSelectsSwap(Call setup) {
-        return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
+    private static void enableSwapDevice(Runner runner, Call setup) {
+        Call onlySwap = Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP));
+        runner.run(new Program(onlySwap, List.of()));
     }
 
     /**
@@ -178,7 +181,7 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      */
     String run(Runner runner, Map<String, byte[]> files, Call setup) {
         builder.progress().at("confirming the C reproducer", /* steps= */ 0, /* max= */ 0);
-        runner.run(programThatSelectsSwap(setup));
+        enableSwapDevice(runner, setup);
         files.forEach(runner.vm()::write);
         return execute(runner.vm());
     }

@@ -27,7 +27,7 @@ final class WrongValueCheck {
     private final Call call;
 
     /** The wrong value that the call has found in the recorded run, and the values that would have been right. */
-    private final Mismatch wrong;
+    private final Mismatch mismatch;
 
     /** Translates calls to C. */
     private final CallStatements translator;
@@ -35,24 +35,24 @@ final class WrongValueCheck {
     /** The statements so far, to which both this class and the translator append. */
     private final CStatements body;
 
-    /** Prepares the check of {@code call}, in which the recorded run has observed the value {@code wrong}. */
-    WrongValueCheck(Program program, Call call, Mismatch wrong, CallStatements translator, CStatements body) {
+    /** Prepares the check of {@code call}, in which the recorded run has observed a wrong value. */
+    WrongValueCheck(Program program, Call call, Mismatch mismatch, CallStatements translator, CStatements body) {
         this.program = program;
         this.call = call;
-        this.wrong = wrong;
+        this.mismatch = mismatch;
         this.translator = translator;
         this.body = body;
     }
 
     void addCallAndCheck() throws NoShortReproducer {
-        if (call.has(Arg.FAIL_NTH)) {
+        if (injectsIntoThisCall()) {
             // Make the call's nth allocation fail. InjectionLoop sets the C variable nth.
             body.add("fail_nth(nth);");
         }
-        if (wrong.kind() == Kind.WRONG_VMLCK) {
+        if (mismatch.kind() == Kind.WRONG_VMLCK) {
             // VmLck is the amount of mlocked memory in /proc/self/status.
-            addCheckForAllowedValues(translator.expression(call), "locked pages", wrong.allowed());
-        } else if (wrong.kind() == Kind.WRONG_RESULT) {
+            addCheckForAllowedValues(translator.expression(call), "locked pages", mismatch.allowed());
+        } else if (mismatch.kind() == Kind.WRONG_RESULT) {
             addResultCheck();
         } else {
             addAccessCheck();
@@ -65,8 +65,8 @@ final class WrongValueCheck {
      * of 4, then any result above 2 passes.
      */
     private void addResultCheck() throws NoShortReproducer {
-        long expected = wrong.allowed().get(0);
-        long found = wrong.found();
+        long expected = mismatch.allowed().get(0);
+        long found = mismatch.found();
         String code = translator.expression(call);
         if (found < 0 || expected < 0) {
             addCheck("ERROR_OF(" + code + ")", "errno", errnoName(expected), "value != " + errnoName(found));
@@ -82,12 +82,12 @@ final class WrongValueCheck {
      * wrong page, and then the wrong page alone, with the check.
      */
     private void addAccessCheck() throws NoShortReproducer {
-        int pagesBefore = wrong.page();
+        int pagesBefore = mismatch.page();
         if (pagesBefore > 0) {
-            translator.add(call.with(Arg.LEN, pagesBefore), /* mustSucceed= */ true);
+            addUncheckedAccess(call.with(Arg.LEN, pagesBefore));
         }
         Call accessToWrongPage = call.with(Arg.VA, call.va() + pagesBefore).with(Arg.LEN, 1);
-        if (wrong.kind() == Kind.WRONG_FAULT) {
+        if (mismatch.kind() == Kind.WRONG_FAULT) {
             addFaultCheck(accessToWrongPage);
         } else {
             addContentCheck(accessToWrongPage);
@@ -96,24 +96,24 @@ final class WrongValueCheck {
 
     /** Adds a read of the one granule (16 bytes) whose data or tag is wrong, and its check. */
     private void addContentCheck(Call access) throws NoShortReproducer {
-        boolean isTagWrong = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
+        boolean isTagWrong = mismatch.kind() == Kind.LOST_TAGS || mismatch.kind() == Kind.WRONG_TAGS;
         Call read = access;
         if (access.type() == CallType.READ) {
             // A READ gets both data and tags. The check needs only the wrong part: LDG loads a tag, and LOAD the data.
             read = access.withType(isTagWrong ? CallType.LDG : CallType.LOAD);
         }
-        String code = translator.expression(read.with(Arg.GRANULE, wrong.granule()));
-        addCheckForAllowedValues(code, isTagWrong ? "tag" : "data", wrong.allowed());
+        String code = translator.expression(read.with(Arg.GRANULE, mismatch.granule()));
+        addCheckForAllowedValues(code, isTagWrong ? "tag" : "data", mismatch.allowed());
     }
 
     /** Adds an access that has wrongly faulted or not faulted, and its check. */
     private void addFaultCheck(Call access) throws NoShortReproducer {
-        Fault found = toFault(wrong.found());
+        Fault found = toFault(mismatch.found());
         if (CallStatements.isInstruction(access)) {
-            Fault expected = toFault(wrong.allowed().get(0));
+            Fault expected = toFault(mismatch.allowed().get(0));
             // A load or store faults with a signal. The reproducer's handler saves it in the C variable "caught".
             body.add("caught = 0;");
-            translator.add(access, /* mustSucceed= */ true);
+            addUncheckedAccess(access);
             addCheck("caught", "signal", signalName(expected), "value != " + signalName(found));
         } else {
             // A system call reports a fault by returning -1. The recorded outcome was wrong, so expect the opposite.
@@ -121,6 +121,16 @@ final class WrongValueCheck {
             String hasFaulted = translator.expression(access) + " == -1";
             addCheckForAllowedValues(hasFaulted, "errors", List.of(shouldFault ? 1L : 0L));
         }
+    }
+
+    /** Adds an access without a check of its value. If it is a system call and fails, the reproducer reports SKIP. */
+    private void addUncheckedAccess(Call access) throws NoShortReproducer {
+        translator.add(access, /* mustSucceed= */ true);
+    }
+
+    /** Whether one of the allocations of this very call is made to fail. */
+    private boolean injectsIntoThisCall() {
+        return call.has(Arg.FAIL_NTH);
     }
 
     /** A {@link Mismatch} stores a fault as its ordinal. */
@@ -159,18 +169,19 @@ final class WrongValueCheck {
      */
     private void addCheck(String code, String label, String expected, String passes) {
         body.add("long value = " + code + ";");
-        if (call.has(Arg.FAIL_NTH)) {
-            body.add("fail_nth(0);");
+        if (injectsIntoThisCall()) {
+            body.add("fail_nth(0);"); // turns the injection off
         }
         body.addUnindented("");
         String print = "printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);";
-        if (program.uses(Arg.FAIL_NTH)) {
+        boolean injectsIntoAnyCall = program.uses(Arg.FAIL_NTH);
+        if (injectsIntoAnyCall) {
             // InjectionLoop forks one child for each allocation that is to fail, and each child gets here. A child that
             // passes exits silently, so that the next is tried. Only a child that fails reports.
             body.add("if (" + passes + ")");
             body.add("\treturn 0;");
             body.add(print);
-            body.add("return report(0);");
+            body.add("return report(0);"); // prints "not ok"
         } else {
             body.add(print);
             body.add("return report(" + passes + ");");

@@ -88,6 +88,7 @@ final class DifferenceText {
     private List<Difference> differences() {
         record Key(String pages, String base, String patch) {}
         Map<Key, Difference> differences = new LinkedHashMap<>();
+        // A row's call is the one after which its pages were read. With a base, the tested kernel is the patched one.
         table.rowsByLastCall().forEach((call, rows) -> {
             for (PageRow row : rows) {
                 PageReading onBase = row.base();

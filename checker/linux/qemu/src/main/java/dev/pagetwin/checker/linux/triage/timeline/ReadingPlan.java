@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -128,7 +129,10 @@ record ReadingPlan(
         for (Pause pause : pauses) {
             Memory memory = pause.predictedMemory();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-                for (int va = 0; memory.isAlive(mm) && va < memory.pages(); va++) {
+                if (!memory.isAlive(mm)) {
+                    continue;
+                }
+                for (int va = 0; va < memory.pages(); va++) {
                     if (memory.vma(mm, va).mapped()) {
                         mapped.set(va);
                     }
@@ -146,7 +150,7 @@ record ReadingPlan(
         List<Call> calls = finding.program().calls();
         Set<Integer> pages = new LinkedHashSet<>();
         Violation.Mismatch wrong = finding.failure().mismatch();
-        if (wrong != null && finding.failure().call() > 0) {
+        if (wrong != null && finding.failure().call() > Failure.NO_CALL) {
             // failure().call() counts from 1. wrong.page() is an offset from the start of that call's range.
             int failingIndex = finding.failure().call() - 1;
             int wrongPage = calls.get(failingIndex).va() + wrong.page();
@@ -164,21 +168,30 @@ record ReadingPlan(
 
     /**
      * Returns the address {@code va} of a page, and every address that the page may have had before the earlier calls
-     * moved it. The page may have been damaged at any of these addresses.
+     * moved it. The page may have been damaged at any of these addresses. For example, if an mremap has moved pages 0-3
+     * to 8-11, then address 9 gives 9 and 1.
      */
     private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
         Set<Integer> addresses = new LinkedHashSet<>(List.of(va));
         for (int i = earlier.size() - 1; i >= 0; i--) {
             Call call = earlier.get(i);
-            for (int address : List.copyOf(addresses)) {
-                // If the call has moved a page to this address, add the address from which the page came.
-                int offset = address - call.destination().va();
-                if (movesPages(call) && offset >= 0 && offset < call.len()) {
-                    addresses.add(call.va() + offset);
-                }
+            if (movesPages(call)) {
+                addresses.addAll(addressesBeforeMove(call, addresses));
             }
         }
         return addresses;
+    }
+
+    /** For each of the addresses to which a call has moved a page, returns the address from which that page came. */
+    private static List<Integer> addressesBeforeMove(Call move, Set<Integer> addressesAfter) {
+        List<Integer> sources = new ArrayList<>();
+        for (int address : addressesAfter) {
+            int offset = address - move.destination().va();
+            if (offset >= 0 && offset < move.len()) {
+                sources.add(move.va() + offset);
+            }
+        }
+        return sources;
     }
 
     /** Whether a call moves pages to another address, as mremap does. */

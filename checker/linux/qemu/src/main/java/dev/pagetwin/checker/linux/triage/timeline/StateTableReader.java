@@ -71,41 +71,47 @@ final class StateTableReader {
      */
     private static SortedMap<Integer, List<PageRow>> rowsByStep(ReadingPlan plan, Timeline base, Timeline tested) {
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
-        int previous = BEFORE_FIRST_CALL;
+        int previousCall = BEFORE_FIRST_CALL;
         for (Pause pause : plan.pauses()) {
             int call = pause.lastCall();
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
                 boolean isLastStep =
                         call == plan.pauses().get(plan.pauses().size() - 1).lastCall();
-                SortedSet<PageAddress> shown = pagesToShow(tested, previous, call, isLastStep);
-                shown.addAll(pagesToShow(base, previous, call, isLastStep));
+                SortedSet<PageAddress> shown = new TreeSet<>();
+                shown.addAll(pagesToShow(tested.pagesAfter(previousCall), tested.pagesAfter(call), isLastStep));
+                shown.addAll(pagesToShow(base.pagesAfter(previousCall), base.pagesAfter(call), isLastStep));
                 steps.put(call, rows(shown, base.pagesAfter(call), tested.pagesAfter(call)));
             }
-            previous = call;
+            previousCall = call;
         }
         return steps;
     }
 
-    /**
-     * Returns the pages that have changed between the calls {@code previous} and {@code call}. For the last step, it
-     * also returns the unchanged pages that are in use. A page is in use if it has a PTE, a folio or a swap slot, and
-     * otherwise vacant.
-     */
-    private static SortedSet<PageAddress> pagesToShow(Timeline timeline, int previous, int call, boolean isLastStep) {
-        SortedSet<PageAddress> shown = new TreeSet<>();
-        timeline.pagesAfter(call).forEach((address, now) -> {
-            PageReading before = timeline.pagesAfter(previous).getOrDefault(address, PageReading.UNREAD);
-            if (now.isVacant()) {
-                // LEAKED_SLOTS is a made-up address under which a leaked swap slot is listed. Our QEMU plugin may stop
-                // seeing such a slot although the leak remains. So the table does not show that the slot has vanished.
-                if (!before.isVacant() && !address.equals(PageAddress.LEAKED_SLOTS)) {
-                    shown.add(address);
-                }
-            } else if (isLastStep || !now.equals(before)) {
+    /** Returns the pages that a step has changed on one kernel. The last step also gets the unchanged pages in use. */
+    private static List<PageAddress> pagesToShow(
+            Map<PageAddress, PageReading> beforeStep, Map<PageAddress, PageReading> afterStep, boolean isLastStep) {
+        List<PageAddress> shown = new ArrayList<>();
+        afterStep.forEach((address, after) -> {
+            if (shouldShow(address, readingOf(beforeStep, address), after, isLastStep)) {
                 shown.add(address);
             }
         });
         return shown;
+    }
+
+    private static boolean shouldShow(PageAddress address, PageReading before, PageReading after, boolean isLastStep) {
+        // A page is in use if it has a PTE, a folio or a swap slot.
+        boolean isInUse = !after.isVacant();
+        if (isInUse) {
+            return isLastStep || !after.equals(before);
+        }
+        if (address.equals(PageAddress.LEAKED_SLOTS)) {
+            // This made-up address lists a leaked swap slot. If the slot is gone from there, our QEMU plugin may just
+            // have lost sight of it. Do not suggest that the leak has ended.
+            return false;
+        }
+        boolean wasInUse = !before.isVacant();
+        return wasInUse;
     }
 
     /** Groups the pages into rows. Pages with an equal {@link RowKey} share a row. */

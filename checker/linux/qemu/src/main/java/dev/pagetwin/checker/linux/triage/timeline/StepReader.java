@@ -15,6 +15,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -32,6 +33,9 @@ import java.util.TreeSet;
  * <p>One instance serves all steps of a program, and collects what they have shown.
  */
 final class StepReader {
+    /** The {@code view} in which an OBSERVE call reports the state of each page in its range. */
+    private static final String REPORT_EACH_PAGE = "each";
+
     private final ReadingPlan plan;
     private final ShownKernel kernel;
 
@@ -67,72 +71,54 @@ final class StepReader {
      * @return {@code PAUSED} on success, and otherwise how the run has ended
      */
     Trace.End read(Vm vm, Pause pause) {
-        List<PageAddress> addresses = plan.addresses(pause);
-        List<Call> probes = new ArrayList<>();
-        // With view=each, an observe call reports the state of each page in its range, here of one page.
-        addresses.forEach(address -> probes.add(address.call(CallType.OBSERVE).with(Arg.VIEW, "each")));
-        Program observing = withProbesAfter(probes, pause);
+        ProbedRun run = new ProbedRun(vm, plan.finding().program(), pause.lastCall());
+        Map<PageAddress, Integer> observeCallNumbers = new LinkedHashMap<>();
+        for (PageAddress address : plan.addresses(pause)) {
+            Call observeOnePage = address.call(CallType.OBSERVE).with(Arg.VIEW, REPORT_EACH_PAGE);
+            observeCallNumbers.put(address, run.addProbe(observeOnePage));
+        }
         vm.restore();
-        Trace trace = vm.runTo(observing, pause.lastCall() + probes.size(), /* profile= */ false);
+        Trace trace = run.runToLastProbe();
         if (trace.end() != Trace.End.PAUSED) {
             return trace.end();
         }
-        Map<PageAddress, ProbedPage> observed = observedPages(vm, observing, trace, pause, addresses);
-        Map<PageAddress, Content> contents = readContents(vm, pause, probes, observed);
-        Map<PageAddress, PageReading> pages = new HashMap<>();
-        observed.forEach((address, page) -> {
-            Vma vma = pause.predictedMemory().vma(address.mm(), address.va());
-            PageWords words = new PageWords(page, /* canReadSavedTags= */ kernel.isFullyReadable());
-            pages.put(address, words.describe(vma, contents.get(address)));
+
+        Map<PageAddress, ProbedPage> probedPages = new TreeMap<>();
+        Program program = run.programWithProbes();
+        observeCallNumbers.forEach((address, callNumber) -> {
+            probedPages.put(address, ProbedPage.of(program, trace, callNumber, vm.pageSize()));
+            boolean pluginHasReadState = trace.states().containsKey(callNumber);
+            if (!pluginHasReadState) {
+                stepsUnreadByPlugin.add(pause.lastCall());
+            }
         });
+        Map<PageAddress, Content> contents = readContents(run, pause, probedPages, vm.pageSize());
+
+        Map<PageAddress, PageReading> pages = describe(probedPages, contents, pause);
         addLeakedSlots(pages, trace, pause);
         pagesByStep.put(pause.lastCall(), pages);
         return Trace.End.PAUSED;
     }
 
-    /** Returns what the OBSERVE probes of a run have reported. The run has made one probe for each address. */
-    private Map<PageAddress, ProbedPage> observedPages(
-            Vm vm, Program observing, Trace trace, Pause pause, List<PageAddress> addresses) {
-        Map<PageAddress, ProbedPage> observed = new TreeMap<>();
-        int call = pause.lastCall();
-        for (PageAddress address : addresses) {
-            // The probes follow the step's last call, in the order of the addresses.
-            call++;
-            observed.put(address, ProbedPage.of(observing, trace, call, vm.pageSize()));
-            boolean pluginHasReadState = trace.states().containsKey(call);
-            if (!pluginHasReadState) {
-                stepsUnreadByPlugin.add(pause.lastCall());
-            }
-        }
-        return observed;
-    }
-
-    /**
-     * Continues the paused run, and returns the data and tags of each page that can be read without a fault.
-     *
-     * @param observations the OBSERVE probes, which have already run
-     */
+    /** The second round: returns the data and tags of each page that can be read without a fault. */
     private Map<PageAddress, Content> readContents(
-            Vm vm, Pause pause, List<Call> observations, Map<PageAddress, ProbedPage> observed) {
-        List<Call> probes = new ArrayList<>(observations);
-        Map<PageAddress, Integer> callNumbers = new HashMap<>();
-        observed.forEach((address, page) -> {
+            ProbedRun run, Pause pause, Map<PageAddress, ProbedPage> probedPages, int pageSize) {
+        Map<PageAddress, Integer> readCallNumbers = new HashMap<>();
+        probedPages.forEach((address, page) -> {
             Call read = address.call(CallType.READ);
             // Add a read only if the specification defines its result.
             if (page.isReadable() && pause.predictedMemory().defines(read)) {
-                probes.add(read);
-                callNumbers.put(address, pause.lastCall() + probes.size());
+                readCallNumbers.put(address, run.addProbe(read));
             }
         });
-        if (callNumbers.isEmpty() || !plan.readsContent()) {
+        if (readCallNumbers.isEmpty() || !plan.readsContent()) {
             return Map.of();
         }
-        Program reading = withProbesAfter(probes, pause);
-        Trace trace = vm.runTo(reading, pause.lastCall() + probes.size(), /* profile= */ false);
-        checkForForeignData(reading, trace, vm.pageSize());
+        Trace trace = run.runToLastProbe();
+        checkForForeignData(run.programWithProbes(), trace, pageSize);
         Map<PageAddress, Content> contents = new HashMap<>();
-        callNumbers.forEach((address, call) -> {
-            Trace.Completion completion = trace.completion(call);
+        readCallNumbers.forEach((address, callNumber) -> {
+            Trace.Completion completion = trace.completion(callNumber);
             if (completion != null) {
                 // The read covers one page. Keep its content unless the access has faulted.
                 completion.seen().pages().stream()
@@ -145,30 +131,69 @@ final class StepReader {
 
     /** The run has bypassed the usual checks for failures. So check here whether it has read a wrong value. */
     private void checkForForeignData(Program program, Trace trace, int pageSize) {
-        Outcome unjudged = new Outcome(program, trace, /* judgedCalls= */ 0, List.of(), /* whyAbandoned= */ null);
-        Failure wrong = unjudged.findWrongValue(pageSize);
-        mayHaveReadForeignData |= wrong != null && wrong.mayBeSecurityBug();
+        // findWrongValue looks only at the program and the trace, so the other components can be empty.
+        Outcome outcome = new Outcome(program, trace, /* judgedCalls= */ 0, List.of(), /* whyAbandoned= */ null);
+        Failure wrongValue = outcome.findWrongValue(pageSize);
+        mayHaveReadForeignData |= wrongValue != null && wrongValue.mayBeSecurityBug();
+    }
+
+    private Map<PageAddress, PageReading> describe(
+            Map<PageAddress, ProbedPage> probedPages, Map<PageAddress, Content> contents, Pause pause) {
+        Map<PageAddress, PageReading> pages = new HashMap<>();
+        probedPages.forEach((address, page) -> {
+            Vma vma = pause.predictedMemory().vma(address.mm(), address.va());
+            PageWords words = new PageWords(page, /* canReadSavedTags= */ kernel.isFullyReadable());
+            pages.put(address, words.describe(vma, contents.get(address)));
+        });
+        return pages;
     }
 
     /** Lists a swap slot that the step has leaked as if it were a page, under a made-up address. */
     private void addLeakedSlots(Map<PageAddress, PageReading> pages, Trace trace, Pause pause) {
-        // Use the state that the plugin has read directly after the step, which is stored under the step's first call.
-        // Only that state still lists the slots that the step's pages used before the step.
-        GuestState state = trace.states().get(pause.firstCall());
-        if (state != null) {
-            pages.put(PageAddress.LEAKED_SLOTS, LeakedSlots.describeFirst(state, kernel.isFullyReadable()));
+        // No PTE leads to a leaked slot any more. The plugin still lists that slot directly after the step, but not
+        // after the probes. The trace keeps a step's state under the number of its first call.
+        GuestState afterStep = trace.states().get(pause.firstCall());
+        if (afterStep != null) {
+            pages.put(PageAddress.LEAKED_SLOTS, LeakedSlots.describeFirst(afterStep, kernel.isFullyReadable()));
         }
     }
 
-    /**
-     * Returns the program with probes inserted after a step. The program's later calls never run, but they must stay:
-     * if a program contains a race anywhere, the guest starts it differently. Removing a later race would thus change
-     * the run.
-     */
-    private Program withProbesAfter(List<Call> probes, Pause pause) {
-        Program program = plan.finding().program();
-        List<Call> calls = new ArrayList<>(program.calls());
-        calls.addAll(pause.lastCall(), probes);
-        return new Program(program.setup(), calls);
+    /** One run of the failing program, with probes inserted after a step. More can be added while it is paused. */
+    private static final class ProbedRun {
+        private final Vm vm;
+        private final Program program;
+        private final int callsBeforeProbes;
+        private final List<Call> probes = new ArrayList<>();
+
+        ProbedRun(Vm vm, Program program, int callsBeforeProbes) {
+            this.vm = vm;
+            this.program = program;
+            this.callsBeforeProbes = callsBeforeProbes;
+        }
+
+        /** Appends a probe, and returns its call number, under which the trace will have its result. */
+        int addProbe(Call probe) {
+            probes.add(probe);
+            return lastProbeNumber();
+        }
+
+        /** Runs from wherever the VM is paused, and pauses again after the last probe. */
+        Trace runToLastProbe() {
+            return vm.runTo(programWithProbes(), lastProbeNumber(), /* profile= */ false);
+        }
+
+        /**
+         * The calls after the probes never run, but they must stay. The guest starts a program differently if it
+         * contains a race anywhere, so removing a later race would change the run.
+         */
+        Program programWithProbes() {
+            List<Call> calls = new ArrayList<>(program.calls());
+            calls.addAll(callsBeforeProbes, probes);
+            return new Program(program.setup(), calls);
+        }
+
+        private int lastProbeNumber() {
+            return callsBeforeProbes + probes.size();
+        }
     }
 }

@@ -15,10 +15,9 @@ import java.util.List;
  * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step. A step is one
  * call, or calls that race. Calls are numbered from 1.
  *
- * <p>Looking at pages takes time in the guest and makes PTEs young, which could shift a race or hide the bug. So the
- * program is run once for each step. Up to that step, the run is exactly like the run that has failed. Then a
- * {@link StepReader} inspects the pages, and the run goes no further. The {@link ReadingPlan} lists the steps and the
- * pages.
+ * <p>Looking at pages takes time in the guest and makes PTEs young, which could shift a race or hide the bug. So each
+ * step gets a run of its own. To read step 3, this class runs steps 1 to 3 undisturbed, lets a {@link StepReader}
+ * inspect the pages, and then discards the run. The {@link ReadingPlan} lists the steps and the pages.
  *
  * <p>Normally a {@link Runner} runs a program, checks it for failures, and records its cost and coverage. This class
  * bypasses all that, and uses the runner's VM directly.
@@ -26,6 +25,8 @@ import java.util.List;
 final class TimelineReader {
     /** Passed to {@link #read} in place of a call number if every call of the program returns. */
     static final int NO_STALL = 0;
+
+    private static final String PLUGIN_FIELDS_UNREAD = "Swap counts, saved tags and exclusive bits were not read";
 
     private final ReadingPlan plan;
     private final Program program;
@@ -89,7 +90,7 @@ final class TimelineReader {
                 return;
             }
             if (needsSnapshot && pause.firstCall() > callsBeforeSnapshot) {
-                saveAsTheFailingRunDid(vm);
+                recreateMidProgramSnapshot(vm);
                 needsSnapshot = false;
             }
             boolean stepStalls = pause.includesCall(stallingCall);
@@ -119,7 +120,7 @@ final class TimelineReader {
      * Takes a snapshot at the call from which the failing run has started, so that later runs start there too. This
      * matters because a race can end differently in a run that starts from a snapshot.
      */
-    private void saveAsTheFailingRunDid(Vm vm) {
+    private void recreateMidProgramSnapshot(Vm vm) {
         vm.restore();
         if (vm.runTo(program, callsBeforeSnapshot, /* profile= */ false).end() == Trace.End.PAUSED) {
             vm.save();
@@ -141,16 +142,15 @@ final class TimelineReader {
             return;
         }
         List<Integer> stepsUnreadByPlugin = stepReader.stepsUnreadByPlugin();
-        String unread = "Swap counts, saved tags and exclusive bits were not read";
-        boolean hasSecondCpu = program.setup().has(Arg.CPUS);
+        boolean hasSecondCpu = program.setup().get(Arg.CPUS) > 1;
         if (hasSecondCpu) {
-            notes.add(unread + ": the second CPU could be changing them.");
+            notes.add(PLUGIN_FIELDS_UNREAD + ": the second CPU could be changing them.");
         } else if (!kernel.isFullyReadable()) {
-            // If the plugin has read a state after every step, only the saved tags are missing.
-            String missing = stepsUnreadByPlugin.isEmpty() ? "Saved tags were not read" : unread;
-            notes.add(missing + ": " + kernel.whyNotFullyReadable() + ".");
+            boolean pluginHasReadEveryStep = stepsUnreadByPlugin.isEmpty();
+            notes.add((pluginHasReadEveryStep ? "Saved tags were not read" : PLUGIN_FIELDS_UNREAD) + ": "
+                    + kernel.whyNotFullyReadable() + ".");
         } else if (!stepsUnreadByPlugin.isEmpty()) {
-            notes.add(unread + " after call " + PageAddress.ranges(stepsUnreadByPlugin)
+            notes.add(PLUGIN_FIELDS_UNREAD + " after call " + PageAddress.ranges(stepsUnreadByPlugin)
                     + ": the kernel was still at work on user memory.");
         }
     }
