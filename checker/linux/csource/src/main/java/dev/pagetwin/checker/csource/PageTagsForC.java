@@ -46,7 +46,7 @@ final class PageTagsForC {
     /** Whether the C code has restored tags to the peek page since {@link #beginPeek}. */
     private boolean peekFoundTags;
 
-    /** Pages with PG_mte_lock taken but PG_mte_tagged not yet set. */
+    /** Pages whose latest {@link #tryLock} has succeeded, and whose PG_mte_tagged has not been set since. */
     private final BitSet tagLockedPages = new BitSet();
 
     PageTagsForC(ArchEnv env) {
@@ -95,6 +95,7 @@ final class PageTagsForC {
         }
     }
 
+    /** Sets all tags of a page to 0. For the peek page, that does not count as a restore of saved tags. */
     void zeroTags(int pfn) {
         if (pfn == HookFolio.PEEK_PFN) {
             Arrays.fill(peekedTags, (byte) 0);
@@ -108,7 +109,7 @@ final class PageTagsForC {
     /** Tries to take a page's {@code PG_mte_lock}, and returns whether that succeeded. */
     boolean tryLock(int pfn) {
         if (pfn == HookFolio.PEEK_PFN) {
-            return true;
+            return true; // the peek page has no flags, and must accept every restore
         }
         boolean taken = env.tryTagLock(Ids.pfn(pfn));
         tagLockedPages.set(pfn, taken);

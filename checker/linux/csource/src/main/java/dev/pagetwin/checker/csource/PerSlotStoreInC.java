@@ -14,6 +14,8 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Presets;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -35,6 +37,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class PerSlotStoreInC extends StoreInC {
     private static final int TRIAL_STEPS = 300;
 
+    /** The predefined test configuration from which the trial takes its numbers of processes, pages and slots. */
+    private static final String TRIAL_PRESET = "fork+swapoff";
+
     /** The snapshot of the current state, or null if the state has changed since the last snapshot. */
     private long @Nullable [] cachedSnapshot;
 
@@ -42,12 +47,9 @@ final class PerSlotStoreInC extends StoreInC {
         super(compiler);
     }
 
-    /**
-     * Runs a short random test of whether the C state can always be rebuilt from the saved tags of each slot.
-     */
+    /** Runs a short random test of whether the C state can always be rebuilt from the saved tags of each slot. */
     static boolean passesTrial(SourceCompiler compiler) {
-        // Take the machine size (processes, pages, slots) of a predefined test configuration.
-        Bounds bounds = Presets.presetOrFamily("fork+swapoff").get(0).bounds();
+        Bounds bounds = Presets.presetOrFamily(TRIAL_PRESET).get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(compiler);
         // Run the specification beside the Java implementation, with the C code as its tag store.
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, RunObserver.NONE);
@@ -56,8 +58,8 @@ final class PerSlotStoreInC extends StoreInC {
             List<Op> enabled = Ops.enabled(twin.machine());
             Divergence divergence = twin.step(enabled.get(random.nextInt(enabled.size())));
             if (divergence != null) {
-                // The step has failed, so the test cannot go on. The earlier steps showed no other C state. Count that
-                // as a pass, unless the failure is a crash.
+                // The C code has a bug, which ends the trial early. Reporting bugs is not the trial's job, and every
+                // state so far could be rebuilt. So only a crash fails the trial.
                 return divergence.failure() != FailureClass.CRASH;
             }
             if (!store.canRebuildFromSavedTags()) {
@@ -83,13 +85,13 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
     private boolean canRebuildFromSavedTags() {
-        // calls() is the superclass's bridge to the C code. Its snapshot() covers the whole C state.
         long[] actualState = calls().snapshot();
         try {
             calls().rebuildFrom(allSavedTags());
-            return Arrays.equals(actualState, calls().snapshot());
-        } catch (Trap savingAgainFails) {
-            return false;
+            long[] rebuiltState = calls().snapshot();
+            return Arrays.equals(actualState, rebuiltState);
+        } catch (Trap e) {
+            return false; // the C code has crashed during the rebuild
         } finally {
             calls().load(actualState);
         }
@@ -98,57 +100,64 @@ final class PerSlotStoreInC extends StoreInC {
     /** @throws Unsupported if the C code has state besides each slot's saved tags */
     @Override
     public long[] save() {
-        long[] words = cachedSnapshot;
-        if (words == null) {
+        long[] snapshot = cachedSnapshot;
+        if (snapshot == null) {
             if (!canRebuildFromSavedTags()) {
                 throw new Unsupported("the C code has state besides each slot's saved tags; use --symmetry off");
             }
-            words = pack(allSavedTags());
-            cachedSnapshot = words;
+            snapshot = encode(allSavedTags());
+            cachedSnapshot = snapshot;
         }
-        return words;
-    }
-
-    private int wordsPerSlot() {
-        return (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
-    }
-
-    /** For each slot with saved tags, writes its number and then its tags, eight bytes to a word. */
-    private long[] pack(List<byte @Nullable []> savedTags) {
-        int words = wordsPerSlot();
-        long[] out = new long[savedTags.size() * (1 + words)];
-        int position = 0;
-        for (int slot = 0; slot < savedTags.size(); slot++) {
-            byte[] tags = savedTags.get(slot);
-            if (tags != null) {
-                out[position++] = slot;
-                for (int i = 0; i < tags.length; i++) {
-                    // Little-endian: byte i goes to byte (i % 8) of word (i / 8).
-                    out[position + i / Long.BYTES] |= (tags[i] & 0xffL) << (Byte.SIZE * (i % Long.BYTES));
-                }
-                position += words;
-            }
-        }
-        return Arrays.copyOf(out, position);
+        return snapshot;
     }
 
     @Override
-    public void load(long[] saved) {
-        int words = wordsPerSlot();
+    public void load(long[] snapshot) {
+        List<byte @Nullable []> savedTags = decode(snapshot);
+        calls().rebuildFrom(savedTags);
+        invalidateCaches();
+        cachedSnapshot = snapshot;
+    }
+
+    // ---- the format of a snapshot: for each slot that has saved tags, its number and then its tags
+
+    private long[] encode(List<byte @Nullable []> savedTags) {
+        ByteBuffer buffer = newBuffer(savedTags.size() * (Long.BYTES + paddedTagBytes()));
+        for (int slot = 0; slot < savedTags.size(); slot++) {
+            byte[] tags = savedTags.get(slot);
+            if (tags != null) {
+                buffer.putLong(slot);
+                buffer.put(Arrays.copyOf(tags, paddedTagBytes()));
+            }
+        }
+        long[] snapshot = new long[buffer.position() / Long.BYTES];
+        buffer.flip().asLongBuffer().get(snapshot);
+        return snapshot;
+    }
+
+    private List<byte @Nullable []> decode(long[] snapshot) {
         List<byte @Nullable []> savedTags = new ArrayList<>();
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             savedTags.add(null);
         }
-        // The reverse of pack: saved[position] is a slot number, and the slot's tags follow in little-endian order.
-        for (int position = 0; position < saved.length; position += 1 + words) {
-            byte[] tags = new byte[env().geometry().tagBytes()];
-            for (int i = 0; i < tags.length; i++) {
-                tags[i] = (byte) (saved[position + 1 + i / Long.BYTES] >>> (Byte.SIZE * (i % Long.BYTES)));
-            }
-            savedTags.set((int) saved[position], tags);
+        ByteBuffer buffer = newBuffer(snapshot.length * Long.BYTES);
+        buffer.asLongBuffer().put(snapshot);
+        byte[] paddedTags = new byte[paddedTagBytes()];
+        while (buffer.hasRemaining()) {
+            int slot = (int) buffer.getLong();
+            buffer.get(paddedTags);
+            savedTags.set(slot, Arrays.copyOf(paddedTags, env().geometry().tagBytes()));
         }
-        calls().rebuildFrom(savedTags);
-        invalidateCaches();
-        cachedSnapshot = saved;
+        return savedTags;
+    }
+
+    /** The size of one slot's tags, rounded up to whole longs. */
+    private int paddedTagBytes() {
+        int longs = (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
+        return longs * Long.BYTES;
+    }
+
+    private static ByteBuffer newBuffer(int bytes) {
+        return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 }

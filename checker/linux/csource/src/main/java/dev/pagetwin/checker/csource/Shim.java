@@ -14,7 +14,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * #forFileDefining} picks the shim for a kernel file by the functions that the file defines.
  */
 enum Shim {
-    /** arm64's MTE tags, in RAM and in swap: {@code mteswap.c}, {@code copypage.c} and {@code kernel/mte.c}. */
+    /**
+     * arm64's MTE tags, in RAM and in swap: {@code mteswap.c}, {@code copypage.c} and {@code kernel/mte.c}. SPARC's
+     * tags have their own shim, {@link #ADI}.
+     */
     TAGS(
             /* supportFiles= */ List.of("exports.c", "xarray.c"),
             /* entryPoints= */ List.of(
@@ -40,8 +43,8 @@ enum Shim {
                     "include/asm-generic/pgtable-nop4d.h", "include/asm-generic/pgtable-nopud.h",
                     "include/asm-generic/pgtable-nopmd.h", "include/linux/compiler_attributes.h"),
             /* compilerOptions= */ List.of(
-                    // A simulated second CPU may call into the C code at any access to a PTE. That nested call
-                    // overwrites the memory below the stack pointer, so the compiler must keep no data there.
+                    // Keep the compiler from storing data below the stack pointer (in the "red zone"). Any access to a
+                    // PTE may run a simulated second CPU, whose C code uses the same stack and would overwrite it.
                     "-mno-red-zone",
                     "-DCONFIG_ARM64_HW_AFDBM",
                     "-DCONFIG_PGTABLE_LEVELS=4",
@@ -140,12 +143,12 @@ enum Shim {
             if (signature.startsWith("bool ")) {
                 options.add("-DRETURNS_" + name);
             }
-            if (name.equals("mte_sync_tags") && hasOldPteArgument(signature)) {
-                options.add("-DOLD_" + name);
-            }
-            if (name.equals("mte_sync_tags")
-                    && EntryPoints.parameterTypes(signature).equals("pte_t")) {
-                options.add("-DSINGLE_" + name);
+            if (name.equals("mte_sync_tags")) {
+                if (hasOldPteArgument(signature)) {
+                    options.add("-DOLD_mte_sync_tags");
+                } else if (EntryPoints.parameterTypes(signature).equals("pte_t")) {
+                    options.add("-DSINGLE_mte_sync_tags");
+                }
             }
         });
         return options;

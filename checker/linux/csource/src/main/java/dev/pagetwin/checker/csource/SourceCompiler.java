@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import run.endive.runtime.Memory;
 import run.endive.wasm.types.MemoryLimits;
@@ -30,12 +31,6 @@ import run.endive.wasm.types.MemoryLimits;
  * #traceLinesInto}.
  */
 final class SourceCompiler {
-    /** Java's answer when the C code reports that a basic block has run: recorded, do not report this block again. */
-    private static final long BLOCK_RECORDED = 1;
-
-    /** The other answer: report the block again the next time that it runs. */
-    private static final long BLOCK_NOT_RECORDED = 0;
-
     private final SourceCoverage coverage;
     private final UserSources sources;
     private final ModuleBuilder builder;
@@ -69,7 +64,7 @@ final class SourceCompiler {
     }
 
     /**
-     * Compiles and links the module for these defines, and caches it.
+     * Compiles and caches a first module, so that errors in the user's files show before any test runs.
      *
      * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
      */
@@ -99,29 +94,19 @@ final class SourceCompiler {
      * Creates a sandbox that runs the module for these defines. The sandbox records the lines that it executes if
      * {@link #traceLinesInto} is active on this thread.
      *
-     * @param pages the size of its memory, in WebAssembly pages
+     * @param wasmPages the size of its memory, in WebAssembly's pages of 64 KB
      * @param importHandlers the Java implementations of the functions that the C code imports, by name
-     * @param memory creates the sandbox's memory
      */
     WasmInstance newSandbox(
             List<String> defines,
-            int pages,
+            int wasmPages,
             Map<String, WasmInstance.ImportHandler> importHandlers,
-            Function<MemoryLimits, Memory> memory) {
-        // The handler below needs the sandbox, but the sandbox is created from its handlers. So the handler reads the
-        // sandbox from this array, which is filled afterwards.
-        WasmInstance[] created = new WasmInstance[1];
+            Function<MemoryLimits, Memory> memoryFactory) {
+        BlockRecorder blockRecorder = new BlockRecorder(coverage);
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(importHandlers);
-        handlers.put(ModuleLinker.COVERAGE_IMPORT, arguments -> {
-            // Sometimes the checker calls the C code only to read its state. Such calls do not count for coverage.
-            if (created[0].isInspecting()) {
-                return BLOCK_NOT_RECORDED;
-            }
-            coverage.recordHit((int) arguments[0]);
-            return BLOCK_RECORDED;
-        });
-        WasmInstance sandbox = new WasmInstance(module(defines), pages, handlers, memory);
-        created[0] = sandbox;
+        handlers.put(ModuleLinker.COVERAGE_IMPORT, arguments -> blockRecorder.onBlockRun((int) arguments[0]));
+        WasmInstance sandbox = new WasmInstance(module(defines), wasmPages, handlers, memoryFactory);
+        blockRecorder.attachTo(sandbox);
         sandbox.traceLinesInto(lineTraceOfThread.get());
         return sandbox;
     }
@@ -144,7 +129,7 @@ final class SourceCompiler {
         return coverage;
     }
 
-    /** Whether one of the files has a trylock. */
+    /** Whether the C code uses a trylock: a call that fails if the lock is held, and does not wait. */
     boolean triesLocks() {
         return sources.hasTrylock();
     }
@@ -152,5 +137,34 @@ final class SourceCompiler {
     /** Maps the names of all defined functions to their signatures. */
     Map<String, String> functionSignatures() {
         return sources.functionSignatures();
+    }
+
+    /** Passes the basic blocks that one sandbox runs to {@link SourceCoverage}. */
+    private static final class BlockRecorder {
+        /** Tells the C code that it need not report this block again. */
+        private static final long RECORDED = 1;
+
+        /** Tells the C code to report this block again the next time that it runs. */
+        private static final long NOT_RECORDED = 0;
+
+        private final SourceCoverage coverage;
+        private @MonotonicNonNull WasmInstance sandbox;
+
+        BlockRecorder(SourceCoverage coverage) {
+            this.coverage = coverage;
+        }
+
+        void attachTo(WasmInstance newSandbox) {
+            sandbox = newSandbox;
+        }
+
+        long onBlockRun(int block) {
+            // Sometimes the checker calls the C code only to inspect its state. Such calls do not count for coverage.
+            if (sandbox != null && sandbox.isInspecting()) {
+                return NOT_RECORDED;
+            }
+            coverage.recordHit(block);
+            return RECORDED;
+        }
     }
 }

@@ -39,12 +39,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class SourceDesign implements Design {
     /**
-     * The largest number of swap slots, if C code stores the tags of swapped-out pages. More would be too slow: after
-     * every call, the checker copies the whole C heap and reads each slot's tags.
+     * A tag store in C is not run on machines with more swap slots than this. That would be too slow: after every call,
+     * the checker copies the whole C heap and reads each slot's tags.
      */
     private static final int MAX_SLOTS = 4096;
 
-    /** The most pages that may be in swap at once, for the same reason. */
+    /** Nor is it run on machines that can have more pages than this in swap at once. */
     private static final int MAX_PAGES_IN_SWAP = 300;
 
     /** A granule is the part of a page that has one tag, and a byte holds two tags. */
@@ -90,8 +90,15 @@ public final class SourceDesign implements Design {
     /** Finds and remembers the failures that the base has too; null if there is no base. */
     private final @Nullable InheritedFailures inheritedFailures;
 
-    /** The cached result of {@link #savesTagsBySlot()}; null until that method is first called. */
-    private volatile @Nullable Boolean savesTagsBySlot;
+    /** Whether the saved tags of each slot are the C code's whole state. */
+    private enum SavesBySlot {
+        NOT_TESTED_YET,
+        YES,
+        NO
+    }
+
+    /** Set by the first call of {@link #savesTagsBySlot}. */
+    private volatile SavesBySlot savesBySlot = SavesBySlot.NOT_TESTED_YET;
 
     /** The cached result of {@link #cpus()}; null until that method is first called. */
     private volatile @Nullable List<Cpu> cpus;
@@ -172,7 +179,8 @@ public final class SourceDesign implements Design {
 
     /**
      * Adjusts the specification's options to the C code. SPARC saves a page's tags at unmap, and clears the tags of
-     * every page that it zeroes ({@code scrub}). arm64 saves tags at writeback, and does not scrub.
+     * every page that it zeroes ({@code scrub}). arm64 saves tags at writeback, and does not scrub. For SPARC, the
+     * options that concern only arm64, such as the CPU model, go back to their defaults.
      */
     @Override
     public Profile profile(Profile profile) {
@@ -201,7 +209,7 @@ public final class SourceDesign implements Design {
             // The only C code is for page tables, and has nothing to do without contpte.
             case NONE -> hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
             case MTE_RAM_ONLY, MTE_STORE -> null;
-            // The C code needs the same kind of machine as POSTED, a Java design for ADI.
+            // All Java designs for ADI know which machines can be a SPARC, so ask one of them.
             case ADI_STORE -> AdiDesign.POSTED.skipReason(bounds);
         };
     }
@@ -234,13 +242,16 @@ public final class SourceDesign implements Design {
         return 10; // a step takes roughly ten times as long as a step of the reference
     }
 
-    /** Always true: the C code supplies only arch hooks, and all core mm code is the reference's. */
+    /** Always true: the C files replace only architecture code. All core mm code is the reference's. */
     @Override
     public boolean hasOnlyHooks() {
         return true;
     }
 
-    /** Whether the design only handles tags, and has no page table code. */
+    /**
+     * True unless there is page table code. For this question, the functions for tags in RAM, such as {@code
+     * copy_highpage}, count as part of the tag store.
+     */
     @Override
     public boolean onlyStoresSwapTags() {
         return !hasPageTableCode();
@@ -249,12 +260,10 @@ public final class SourceDesign implements Design {
     /** Whether the saved tags of each slot are the C code's whole state. The first call runs a short random test. */
     @Override
     public synchronized boolean savesTagsBySlot() {
-        Boolean result = savesTagsBySlot;
-        if (result == null) {
-            result = testSavesTagsBySlot();
-            savesTagsBySlot = result;
+        if (savesBySlot == SavesBySlot.NOT_TESTED_YET) {
+            savesBySlot = testSavesTagsBySlot() ? SavesBySlot.YES : SavesBySlot.NO;
         }
-        return result;
+        return savesBySlot == SavesBySlot.YES;
     }
 
     private boolean testSavesTagsBySlot() {
@@ -300,10 +309,9 @@ public final class SourceDesign implements Design {
         if (!reportsLeaks) {
             return new StoreInC(compiler).ignoringLeaks();
         }
-        // A search takes snapshots of the C state. PerSlotStoreInC records only each slot's tags, not the whole C heap.
-        // That is sound only after the test in savesTagsBySlot() has passed.
-        boolean isKnownToSaveBySlot = Boolean.TRUE.equals(savesTagsBySlot);
-        return isKnownToSaveBySlot ? new PerSlotStoreInC(compiler) : new StoreInC(compiler);
+        // StoreInC is always correct. PerSlotStoreInC has smaller snapshots, but is correct only for some C code. A
+        // search that wants those snapshots calls savesTagsBySlot() before it boots the design.
+        return savesBySlot == SavesBySlot.YES ? new PerSlotStoreInC(compiler) : new StoreInC(compiler);
     }
 
     private ArchHooks newAdiStore(SourceCompiler compiler) {
@@ -354,13 +362,17 @@ public final class SourceDesign implements Design {
         return coverage.report().shortNotes();
     }
 
-    /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
+    /**
+     * Why the runs so far leave the patch untested; empty if every branch that it changes ran.
+     *
+     * <p>If the base has failed too, this method first removes all failed runs from the coverage, for good. Such a
+     * failure is not blamed on the patch, but may hide a bug of the patch. So only passing runs count as a test.
+     */
     @Override
     public List<String> untestedParts() {
         if (inheritedFailures == null || inheritedFailures.namesOfBaseFailures().isEmpty()) {
             return coverage.report().untestedChanges();
         }
-        // The base has failures, which may hide bugs of the patch. So only code in passing runs counts as tested.
         coverage.keepOnlyPassingRuns();
         List<String> reasons = new ArrayList<>(coverage.report().untestedChanges());
         if (!reasons.isEmpty()) {

@@ -26,8 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * shows whether a failure is the patch's fault. Patched copies give the design to test.
  *
  * <p>The files are compiled against stubs of the kernel's headers. Each kind of file, such as tag code or page table
- * code, has its own stubs: a {@link Shim}. Parameters named {@code includes} are extra headers from the user, which
- * define names that the stubs lack.
+ * code, has its own stubs: a {@link Shim}. The user may add extra headers, which define names that the stubs lack.
  */
 final class SourceDesignBuilder {
     private SourceDesignBuilder() {}
@@ -36,28 +35,29 @@ final class SourceDesignBuilder {
     static SourceDesign build(SourceDesign.Request request) throws IOException, SourceException {
         Path directory = Files.createTempDirectory("pagetwin-source");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
-        List<Path> includes = request.includes();
-        for (Path include : includes) {
-            if (!Files.isRegularFile(include)) {
-                throw new SourceException(include + ": no such file");
+        List<Path> extraHeaders = request.includes();
+        for (Path header : extraHeaders) {
+            if (!Files.isRegularFile(header)) {
+                throw new SourceException(header + ": no such file");
             }
         }
-        Path linux = request.linux();
-        List<Path> files =
-                request.files().stream().map(file -> resolveSource(file, linux)).toList();
-        Path tree = linux == null ? kernelTreeContaining(files.get(0)) : linux;
+        Path givenTree = request.linux();
+        List<Path> files = request.files().stream()
+                .map(file -> resolveSource(file, givenTree))
+                .toList();
+        Path tree = givenTree == null ? kernelTreeContaining(files.get(0)) : givenTree;
         Function<Path, Map<String, String>> applyPatch = request.patch();
         if (applyPatch == null) {
-            List<Path> trees = tree == null ? List.of() : List.of(tree);
-            return compileUnpatched(files, includes, trees, directory);
+            List<Path> headerSearchPath = tree == null ? List.of() : List.of(tree);
+            return compileUnpatched(files, extraHeaders, headerSearchPath, directory);
         }
         Path treeOrWorkingDirectory = tree == null ? Path.of("") : tree;
-        return compilePatched(files, includes, treeOrWorkingDirectory, applyPatch, directory);
+        return compilePatched(files, extraHeaders, treeOrWorkingDirectory, applyPatch, directory);
     }
 
     /** Resolves a source file, which may be given relative to the kernel tree. */
-    private static Path resolveSource(Path file, @Nullable Path linux) {
-        return linux == null || Files.exists(file) ? file : linux.resolve(file);
+    private static Path resolveSource(Path file, @Nullable Path tree) {
+        return tree == null || Files.exists(file) ? file : tree.resolve(file);
     }
 
     /**
@@ -73,7 +73,7 @@ final class SourceDesignBuilder {
 
     private static SourceDesign compilePatched(
             List<Path> files,
-            List<Path> includes,
+            List<Path> extraHeaders,
             Path tree,
             Function<Path, Map<String, String>> applyPatch,
             Path directory)
@@ -82,50 +82,52 @@ final class SourceDesignBuilder {
         PatchedSources patch = new PatchedSources(applyPatch.apply(tree), tree, patchedTree);
         // The base has only the files that exist before the patch.
         List<Path> existing = files.stream().filter(Files::exists).toList();
-        SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, tree, directory);
+        SourceDesign base = existing.isEmpty() ? null : compileBase(existing, extraHeaders, tree, directory);
         // Use the patched copy of each file that the patch changes, and add the files that it creates.
         List<Path> patchedFiles =
                 new ArrayList<>(files.stream().map(patch::patchedCopyOrOriginal).toList());
         patchedFiles.addAll(patch.addedFiles(patchedFiles));
         // patchedTree has only the files that the patch touches. All other headers come from the original tree.
-        List<Path> trees = List.of(patchedTree, tree);
-        return compile(patchedFiles, includes, trees, directory.resolve("after"), base, patch.changes());
+        List<Path> headerSearchPath = List.of(patchedTree, tree);
+        return compile(patchedFiles, extraHeaders, headerSearchPath, directory.resolve("after"), base, patch.changes());
     }
 
     /**
      * Compiles the unpatched files. The user's extra headers were written for the patched files, and may define names
      * that the unpatched files define too. So if the compilation fails, it is tried again without those headers.
      */
-    private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
+    private static SourceDesign compileBase(
+            List<Path> files, List<Path> extraHeaders, Path tree, Path directory)
             throws IOException, SourceException {
         try {
-            return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
+            return compileUnpatched(files, extraHeaders, List.of(tree), directory.resolve("before"));
         } catch (SourceException e) {
             // Dropping the extra headers cannot help if there are none, or if the error is a name that the stubs lack.
-            if (includes.isEmpty() || e.isStubLimit()) {
+            if (extraHeaders.isEmpty() || e.isStubLimit()) {
                 throw e;
             }
-            return compileUnpatched(files, /* includes= */ List.of(), List.of(tree), directory.resolve("before-alone"));
+            Path retryDirectory = directory.resolve("before-alone");
+            return compileUnpatched(files, /* extraHeaders= */ List.of(), List.of(tree), retryDirectory);
         }
     }
 
     private static SourceDesign compileUnpatched(
-            List<Path> files, List<Path> includes, List<Path> trees, Path directory)
+            List<Path> files, List<Path> extraHeaders, List<Path> headerSearchPath, Path directory)
             throws IOException, SourceException {
-        return compile(files, includes, trees, directory, /* base= */ null, /* changes= */ List.of());
+        return compile(files, extraHeaders, headerSearchPath, directory, /* base= */ null, /* changes= */ List.of());
     }
 
     /**
      * Compiles one version of the files, patched or not.
      *
-     * @param trees the directories to search, in order, for the kernel's headers
+     * @param headerSearchPath the directories to search, in order, for the kernel's headers
      * @param directory where to build
      * @param changes what the patch changes in the files; empty for unpatched files
      */
     private static SourceDesign compile(
             List<Path> files,
-            List<Path> includes,
-            List<Path> trees,
+            List<Path> extraHeaders,
+            List<Path> headerSearchPath,
             Path directory,
             @Nullable SourceDesign base,
             List<PatchedSources.Change> changes)
@@ -137,8 +139,7 @@ final class SourceDesignBuilder {
             Shim shim = group.getKey();
             List<Path> groupFiles = group.getValue();
             SourceCompiler compiler = new SourceCompiler(
-                    clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
-            // Compiles once for a small model, so that errors in the files are reported before any test runs.
+                    clang, shim, directory.resolve(shim.name()), groupFiles, extraHeaders, headerSearchPath, coverage);
             compiler.build(
                     switch (shim) {
                         case TAGS -> TagSandbox.defines(PageTagsForC.MIN_TAG_BYTES);
@@ -175,7 +176,8 @@ final class SourceDesignBuilder {
                             .flatMap(shim -> shim.entryPoints().stream())
                             .collect(Collectors.joining(", ")));
         }
-        groups.values().iterator().next().addAll(helpers);
+        List<Path> firstGroup = groups.values().iterator().next();
+        firstGroup.addAll(helpers);
         return groups;
     }
 
@@ -198,7 +200,7 @@ final class SourceDesignBuilder {
             paths.sorted(Comparator.reverseOrder())
                     .forEach(path -> path.toFile().delete());
         } catch (IOException e) {
-            return;
+            // The JVM is exiting, and a leftover temporary directory does no harm.
         }
     }
 }

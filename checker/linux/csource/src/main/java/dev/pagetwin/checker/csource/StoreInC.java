@@ -21,28 +21,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * optional: if the C files lack them, the Java versions run.
  *
  * <p>If a C hook takes only one page, this class calls it for each page of a large folio. That loop is then pagetwin's
- * and not the user's. It is recorded as a {@link Substitution}, so that the test report can say so.
+ * and not the user's, and the test report says so in a note (a {@link Substitution}).
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;
 
-    /**
-     * Whether one call of the C code saves a whole folio. In some kernels {@code arch_prepare_to_swap} takes a page,
-     * but core mm still calls it only once per folio. So this is true whenever the files define that hook.
-     */
+    /** Whether one call of the C code saves the tags of a whole folio. */
     private final boolean savesFolios;
 
     /** Whether one call restores a whole folio. */
     private final boolean restoresFolios;
 
     /** The sandbox with the C code. It is created on first use, when the model's size is known. */
-    private @MonotonicNonNull TagCalls calls;
+    private @MonotonicNonNull TagCalls cFunctions;
 
-    /** Caches each slot's saved tags until the next call that may change them. A null element means no saved tags. */
-    private byte[] @Nullable [] savedTagsCache = new byte[0][];
-
-    /** Whether each slot's element of {@link #savedTagsCache} is valid. */
-    private boolean[] isCached = new boolean[0];
+    /** Replaced by a cache of the right size when {@link #cFunctions} is created. */
+    private SavedTagsCache cache = new SavedTagsCache(/* slots= */ 0);
 
     /** Whether leaked memory or tags fail a run. See {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
@@ -50,10 +44,17 @@ class StoreInC extends Mte {
     StoreInC(SourceCompiler compiler) {
         this.compiler = compiler;
         Map<String, String> functions = compiler.functionSignatures();
-        this.savesFolios = functions.containsKey("arch_prepare_to_swap")
-                || EntryPoints.takesFolio(functions, "arch_prepare_to_swap", /* fallback= */ "mte_save_tags");
+        this.savesFolios = savesWholeFolios(functions);
         this.restoresFolios =
                 EntryPoints.takesFolio(functions, "arch_swap_restore", /* fallback= */ "mte_restore_tags");
+    }
+
+    private static boolean savesWholeFolios(Map<String, String> functions) {
+        if (functions.containsKey("arch_prepare_to_swap")) {
+            return true; // in some kernels it takes a page, but core mm still calls it only once per folio
+        }
+        // Without that hook, pagetwin calls mte_save_tags in its place.
+        return EntryPoints.takesFolio(functions, "arch_prepare_to_swap", /* fallback= */ "mte_save_tags");
     }
 
     /** Whether the C code defines a tag store, rather than only functions for resident pages. */
@@ -62,31 +63,23 @@ class StoreInC extends Mte {
                 || compiler.functionSignatures().keySet().stream().anyMatch(Shim::isSwapHook);
     }
 
-    /** The bridge to the C functions. Use {@link #callsThatModify} instead for a call that may change saved tags. */
+    /** The user's C functions. Call {@link #invalidateCaches} along with any that may change saved tags. */
     final TagCalls calls() {
-        TagCalls tagCalls = calls;
-        if (tagCalls == null) {
-            tagCalls = new TagCalls(compiler, env());
+        TagCalls functions = cFunctions;
+        if (functions == null) {
+            functions = new TagCalls(compiler, env());
             if (!reportsLeaks) {
-                tagCalls.ignoreLeaks();
+                functions.ignoreLeaks();
             }
-            savedTagsCache = new byte[env().geometry().slots()][];
-            isCached = new boolean[savedTagsCache.length];
-            calls = tagCalls;
+            cache = new SavedTagsCache(env().geometry().slots());
+            cFunctions = functions;
         }
-        return tagCalls;
+        return functions;
     }
 
-    /** Like {@link #calls()}, but first invalidates the cache of saved tags. */
-    private TagCalls callsThatModify() {
-        TagCalls tagCalls = calls();
-        invalidateCaches();
-        return tagCalls;
-    }
-
-    /** Invalidates the cache after the C state may have changed. */
+    /** Forgets all that was read from the C state, because that state changes. */
     final void invalidateCaches() {
-        Arrays.fill(isCached, false);
+        cache.clear();
         onStateChanged();
     }
 
@@ -97,18 +90,21 @@ class StoreInC extends Mte {
 
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
-        return callsThatModify().prepareToSwap(pfn, slot, /* folioPages= */ 1, /* pageIndex= */ 0);
+        invalidateCaches();
+        return calls().saveFolio(pfn, slot, /* folioPages= */ 1);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         if (savesFolios || pages == 1) {
-            return callsThatModify().prepareToSwap(head, slot, pages, /* pageIndex= */ 0);
+            invalidateCaches();
+            return calls().saveFolio(head, slot, pages);
         }
         compiler.coverage().recordSubstitution(Substitution.SAVE_BY_PAGE);
-        for (int i = 0; i < pages; i++) {
-            if (!callsThatModify().prepareToSwap(head, slot, pages, i)) {
-                rollBack(slot, i); // drops the tags of the pages that were saved before page i
+        for (int pageIndex = 0; pageIndex < pages; pageIndex++) {
+            invalidateCaches();
+            if (!calls().prepareToSwap(head, slot, pages, pageIndex)) {
+                rollBack(slot, pageIndex); // drops the saved tags of the earlier pages
                 return false;
             }
         }
@@ -117,33 +113,35 @@ class StoreInC extends Mte {
 
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        callsThatModify().restore(slot, pfn, /* folioPages= */ 1, /* pageIndex= */ 0);
+        invalidateCaches();
+        calls().restoreFolio(slot, pfn, /* folioPages= */ 1);
     }
 
     @Override
     public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         if (restoresFolios || pages == 1) {
-            callsThatModify().restore(slot, head, pages, /* pageIndex= */ 0);
+            invalidateCaches();
+            calls().restoreFolio(slot, head, pages);
             return;
         }
         compiler.coverage().recordSubstitution(Substitution.RESTORE_BY_PAGE);
-        for (int i = 0; i < pages; i++) {
-            callsThatModify().restore(slot, head, pages, i);
+        for (int pageIndex = 0; pageIndex < pages; pageIndex++) {
+            invalidateCaches();
+            calls().restore(slot, head, pages, pageIndex);
         }
     }
 
     @Override
     public void swapInvalidatePage(@SlotNo int slot) {
-        callsThatModify()
-                .call(
-                        "invalidate_page",
-                        env().geometry().swapDeviceOf(slot),
-                        env().geometry().offsetOnDevice(slot));
+        invalidateCaches();
+        int type = env().geometry().swapDeviceOf(slot);
+        calls().call("invalidate_page", type, env().geometry().offsetOnDevice(slot));
     }
 
     @Override
     public void swapInvalidateArea(int type) {
-        callsThatModify().call("invalidate_area", type);
+        invalidateCaches();
+        calls().call("invalidate_area", type);
     }
 
     @Override
@@ -165,15 +163,17 @@ class StoreInC extends Mte {
 
     /** The slot's saved tags, packed two to a byte. Null if the C code has none for the slot. */
     final byte @Nullable [] savedTags(@SlotNo int slot) {
-        TagCalls tagCalls = calls();
-        if (!isCached[slot]) {
-            savedTagsCache[slot] = tagCalls.peekSavedTags(slot);
-            isCached[slot] = true;
+        TagCalls functions = calls();
+        if (!cache.contains(slot)) {
+            cache.put(slot, functions.peekSavedTags(slot));
         }
-        return savedTagsCache[slot];
+        return cache.get(slot);
     }
 
-    /** Writes the slot's saved tags to {@code out}, one to a byte. Returns false if the C code has none. */
+    /**
+     * Tells the checker which tags a swap-in of the slot would restore: writes them to {@code out}, one to a byte.
+     * Returns false if the C code has saved none.
+     */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         byte[] tags = savedTags(slot);
@@ -202,7 +202,7 @@ class StoreInC extends Mte {
         return reportsLeaks && env().slotFree(slot) && savedTags(slot) != null;
     }
 
-    // ---- snapshots, with which a search returns to earlier states
+    // ---- save() and load() concern snapshots, with which a search returns to earlier states
 
     @Override
     public boolean canSave() {
@@ -217,6 +217,35 @@ class StoreInC extends Mte {
 
     @Override
     public void load(long[] saved) {
-        callsThatModify().load(saved);
+        invalidateCaches();
+        calls().load(saved);
+    }
+
+    /** Remembers the answers of {@link TagCalls#peekSavedTags}. An answer of null (no saved tags) is remembered too. */
+    private static final class SavedTagsCache {
+        private final byte[] @Nullable [] tagsBySlot;
+        private final boolean[] isCached;
+
+        SavedTagsCache(int slots) {
+            tagsBySlot = new byte[slots][];
+            isCached = new boolean[slots];
+        }
+
+        boolean contains(@SlotNo int slot) {
+            return isCached[slot];
+        }
+
+        byte @Nullable [] get(@SlotNo int slot) {
+            return tagsBySlot[slot];
+        }
+
+        void put(@SlotNo int slot, byte @Nullable [] tags) {
+            tagsBySlot[slot] = tags;
+            isCached[slot] = true;
+        }
+
+        void clear() {
+            Arrays.fill(isCached, false);
+        }
     }
 }

@@ -54,12 +54,16 @@ final class SuspectLines {
         this.compare = compare;
         this.design = design;
         this.bounds = bounds;
-        // A step may be wrapped in a Raced, which adds a racing access to it. Take the step inside.
-        this.failingKind = Raced.withoutRace(last).getClass();
+        this.failingKind = kindOf(last);
+    }
+
+    /** The kind of a step. If another CPU races with the step, the step is wrapped in a {@link Raced}: ignore that. */
+    private static Class<?> kindOf(Op op) {
+        return Raced.withoutRace(op).getClass();
     }
 
     /**
-     * Returns the lines of the report that list the suspect C lines.
+     * Returns the part of the report that lists the suspect C lines.
      *
      * @param ops the steps of a run that fails at its last step
      */
@@ -96,20 +100,23 @@ final class SuspectLines {
     private void recordPassing(Op op) {
         if (failingKind.isInstance(Raced.withoutRace(op)) && !linesOfCurrentStep.isEmpty()) {
             linesOfSomePassingStep.or(linesOfCurrentStep);
-            if (hasPassingStep) {
-                linesOfEveryPassingStep.and(linesOfCurrentStep);
-            } else {
-                linesOfEveryPassingStep.or(linesOfCurrentStep);
+            if (!hasPassingStep) {
+                linesOfEveryPassingStep.or(linesOfCurrentStep); // the intersection starts with the first step's lines
+                hasPassingStep = true;
             }
-            hasPassingStep = true;
+            linesOfEveryPassingStep.and(linesOfCurrentStep);
         }
     }
 
     /** Records the lines of passing steps in short random tests. */
     private void runRandomTests() {
-        // Generate steps of all kinds: the optional kernel paths are enabled, and no step is excluded.
-        Generator generator =
-                new Generator(new Preset("any", "all operations", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of()));
+        Preset allKindsOfStep = new Preset(
+                /* name= */ "any",
+                /* description= */ "all operations",
+                bounds,
+                Preset.OPTIONAL_PATHS,
+                /* disabled= */ Set.of());
+        Generator generator = new Generator(allKindsOfStep);
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {
             Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);
             Generator.RandomRun steps = generator.randomRun(seed);
@@ -128,24 +135,22 @@ final class SuspectLines {
         onlyInFailure.andNot(linesOfSomePassingStep);
         BitSet skippedInFailure = (BitSet) linesOfEveryPassingStep.clone();
         skippedInFailure.andNot(linesOfFailingStep);
-        List<String> lines = new ArrayList<>();
+        List<String> report = new ArrayList<>();
         addSection(
-                lines,
+                report,
                 "C that ran at step " + step + (hasPassingStep ? ", but in no passing step of this kind" : ""),
                 onlyInFailure);
         addSection(
-                lines,
+                report,
                 "C that did not run at step " + step + ", but in every passing step of this kind",
                 skippedInFailure);
-        return lines;
+        return report;
     }
 
-    private void addSection(List<String> lines, String title, BitSet numbers) {
-        if (!numbers.isEmpty()) {
-            lines.add(title);
-            numbers.stream()
-                    .mapToObj(number -> "  " + compiler.describeLine(number))
-                    .forEach(lines::add);
+    private void addSection(List<String> report, String title, BitSet lines) {
+        if (!lines.isEmpty()) {
+            report.add(title);
+            lines.stream().mapToObj(line -> "  " + compiler.describeLine(line)).forEach(report::add);
         }
     }
 }

@@ -38,8 +38,10 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
     /** The C code has 4 KB pages. */
     private static final int PAGE_SHIFT = 12;
 
-    /** The C code sees user memory start at address 0x40000000. So it sees the model's page 0 with this number. */
-    private static final int FIRST_USER_PAGE = 0x40000000 >> PAGE_SHIFT;
+    /** The address that the C code uses for the model's virtual page 0. */
+    private static final int USER_BASE_ADDRESS = 0x40000000;
+
+    private static final int FIRST_USER_PAGE = USER_BASE_ADDRESS >> PAGE_SHIFT;
 
     private final TablesInC tables;
     private final SourceCoverage coverage;
@@ -77,12 +79,10 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         return handlers;
     }
 
-    /**
-     * The imports that stand for other parts of the kernel. {@code wrong} reports a failed assertion, and
-     * {@code unmodelled} reports a feature that the model lacks.
-     */
+    /** The imports that stand for other parts of the kernel. */
     private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        // An assertion has failed. The argument is its message.
         handlers.put("wrong", args -> {
             throw new Trap(tables.stringAt(args[0]));
         });
@@ -90,24 +90,30 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
+        // The C code needs a feature that the model lacks. The argument is a message.
         handlers.put("unmodelled", args -> {
             throw new Unsupported(tables.stringAt(args[0]));
         });
-        // Stands in for mte_sync_tags. For each page, tell the model's arch hooks that a tagged PTE is being set. The
-        // mm and the address are dummies. The "substitution" makes the report say that Java did this work, not C.
         handlers.put("sync_tags", args -> {
-            coverage.recordSubstitution(Substitution.TAGS_BEFORE_SET);
-            int firstPfn = (int) args[0];
-            long count = args[1];
-            for (int i = 0; i < count; i++) {
-                long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
-                arch.setPte(/* mm= */ 0, Ids.vpn(0), pte);
-            }
+            syncTags(arch, /* firstPfn= */ (int) args[0], /* count= */ args[1]);
             return 0;
         });
         handlers.put("folio_head", args -> frames.head(Ids.pfn((int) args[0])));
         handlers.put("folio_nr_pages", args -> frames.pages(Ids.pfn((int) args[0])));
         return handlers;
+    }
+
+    /**
+     * Does the work of {@code mte_sync_tags}, which initialises the tags of pages that are about to be mapped. The
+     * model does that in its hook {@code setPte}, so this method calls the hook with a made-up PTE for each page.
+     */
+    private void syncTags(ArchHooks arch, int firstPfn, long count) {
+        // Have the test report say that this work was not done by the user's C code.
+        coverage.recordSubstitution(Substitution.TAGS_BEFORE_SET);
+        for (int i = 0; i < count; i++) {
+            long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
+            arch.setPte(/* mm= */ 0, Ids.vpn(0), pte); // the mm and the address are dummies
+        }
     }
 
     /** The imports that stand for instructions and features of the CPU. */
@@ -122,7 +128,7 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
             return tables.compareAndExchangeRawPte(
                     mmOf(index), vaOf(index), /* expected= */ args[1], /* value= */ args[2]);
         });
-        // The C code has flushed the TLB for a range of pages.
+        // A TLB flush of a range of pages.
         handlers.put("flushed", args -> {
             int mm = (int) args[0];
             int firstPage = (int) args[1] - FIRST_USER_PAGE;
@@ -131,7 +137,8 @@ final class TableImports implements ForwardingMemory.ForwardedWords {
             return 0;
         });
         // Whether the CPU has level 3 of break-before-make: a block may change its size without being unmapped first.
-        handlers.put("has_bbml3", args -> tables.cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
+        int level3 = Cpu.BBM_WITHOUT_ABORTS;
+        handlers.put("has_bbml3", args -> tables.cpu().bbmLevel() >= level3 ? 1 : 0);
         // Whether the CPU marks a PTE dirty by itself, without a fault.
         handlers.put("manages_dirty", args -> tables.cpu().managesDirty() ? 1 : 0);
         // The C code has asked whether the CPU has a feature. Record that for the coverage report. The arguments are

@@ -13,12 +13,13 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Runs the kernel's own {@code contpte.c} and {@code asm/pgtable.h} on the model's page tables. The C code runs in a
  * WebAssembly sandbox.
  *
- * <p>The superclass holds the PTEs, and has a Java version of each <em>accessor</em>: a function such as {@code
+ * <p>The superclasses hold the PTEs, and have a Java version of each <em>accessor</em>: a function such as {@code
  * ptep_get} or {@code set_ptes}. This class overrides each accessor to call the C function of the same purpose. In all
  * methods, {@code mm} is the number of an address space, and {@code va} is a virtual page number in it. An accessor
  * whose name ends in {@code All} handles {@code count} consecutive PTEs.
@@ -26,9 +27,9 @@ import java.util.List;
  * <p>The C code has no page tables of its own. {@link TableImports} receives its reads, writes and TLB flushes, and
  * passes them back to this class.
  *
- * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. The model expects the
- * accessor to include that flush, so this class adds it. Whenever Java does such work in place of the C code, the test
- * report gets a note, called a {@link Substitution}.
+ * <p>Some work is not the accessor's in Linux, but its caller's, such as the TLB flush. The model expects the accessor
+ * to include it, so this class adds it. It then calls {@code recordSubstitution}, which tells the user that Java did
+ * this work, and not the C code.
  */
 final class TablesInC extends ContpteUnderTest {
     /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
@@ -73,10 +74,11 @@ final class TablesInC extends ContpteUnderTest {
 
     @Override
     public long get(int mm, @VpnNo int va) {
-        // A PTE can encode "dirty" in several ways. Here and below, canonical() converts them all to one form.
+        // A PTE can encode "dirty" in several ways. canonical() converts them to the one form that the model uses.
         return PteCodec.canonical(inC.get.call(mm, va));
     }
 
+    /** Needs no {@code canonical()}: the result goes only to the check of races, and not to the model's mm code. */
     @Override
     public long getLockless(int mm, @VpnNo int va) {
         return inC.getLockless.call(mm, va);
@@ -90,7 +92,7 @@ final class TablesInC extends ContpteUnderTest {
             return;
         }
         // Linux's callers clear a present PTE before they replace it, so do that for the C code.
-        if (PteCodec.isMapped(storedPte(mm, va))) {
+        if (PteCodec.isMapped(peekPte(mm, va))) {
             coverage.recordSubstitution(Substitution.CLEAR_BEFORE_SET);
             getAndClear(mm, va);
         }
@@ -98,11 +100,13 @@ final class TablesInC extends ContpteUnderTest {
         flushAsCaller(mm, va, /* count= */ 1);
     }
 
-    /** Looks at a raw PTE. Unlike a simulated read, this gives a racing CPU no chance to act. */
-    private long storedPte(int mm, int va) {
-        return words()[at(mm, va)];
+    /** Like {@link #readRawPte}, but is no simulated access: a racing CPU gets no chance to act. */
+    private long peekPte(int mm, @VpnNo int va) {
+        long[] allPtes = words();
+        return allPtes[index(mm, va)];
     }
 
+    /** Needs no TLB flush, because the PTEs were empty. */
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
         inC.setPtes.call(mm, va, pte, count);
@@ -117,9 +121,10 @@ final class TablesInC extends ContpteUnderTest {
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        // Linux has two functions for this, and both should be tested. Use get_and_clear_full_ptes on a CPU that
-        // updates PTE flags by itself, and clear_full_ptes on other CPUs.
-        long pte = cpu().managesDirty() ? inC.getAndClearFullPtes.call(mm, va, count) : readThenClear(mm, va, count);
+        // Linux has two functions for this, and both should be tested. The second needs readThenClear(), which is
+        // safe only if the CPU never sets PTE flags by itself. So the kind of CPU picks the function.
+        boolean cpuSetsFlags = cpu().managesDirty();
+        long pte = cpuSetsFlags ? inC.getAndClearFullPtes.call(mm, va, count) : readThenClear(mm, va, count);
         flushAsCaller(mm, va, count);
         return PteCodec.canonical(pte);
     }
@@ -165,8 +170,9 @@ final class TablesInC extends ContpteUnderTest {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
-        // The C function returns whether any PTE was young.
-        clearYoungAndCheckAnswer(mm, va, count, () -> inC.clearFlushYoungPtes.call(mm, va, count) != 0);
+        // The C function makes the PTEs old, and answers whether any was young. The superclass checks that answer.
+        BooleanSupplier clearYoung = () -> inC.clearFlushYoungPtes.call(mm, va, count) != 0;
+        clearYoungAndCheckAnswer(mm, va, count, clearYoung);
     }
 
     @Override
@@ -184,17 +190,20 @@ final class TablesInC extends ContpteUnderTest {
         flushAsCaller(mm, va, count);
     }
 
-    /** Does the TLB flush that the accessor's caller would do in Linux. */
+    /** Tells the model's TLB of the flush that the accessor's caller would do in Linux. */
     private void flushAsCaller(int mm, int va, int count) {
         coverage.recordSubstitution(Substitution.CALLERS_FLUSH);
         reportFlush(mm, va, count);
     }
 
-    // ---- for TableImports: what the C code does to the model
+    // ---- for TableImports, which cannot call the protected methods of the superclasses
 
     /** Whether the model's page tables are large enough to have this PTE. */
     boolean hasPte(int mm, int va) {
-        return va < vas() && at(mm, va) < words().length;
+        int pagesPerMm = vas();
+        int pteIndex = at(mm, va);
+        int ptesOfAllMms = words().length;
+        return va < pagesPerMm && pteIndex < ptesOfAllMms;
     }
 
     /** {@code __ptep_get}: reads a PTE as it is stored, without the flags of the rest of its contpte block. */
@@ -222,8 +231,9 @@ final class TablesInC extends ContpteUnderTest {
      * @param devices whether the TLBs of devices are flushed too
      */
     void flushFromC(int mm, int va, int count, boolean local, boolean devices) {
+        int pagesPerMm = vas();
         int first = Math.max(va, 0);
-        int pages = Math.min(va + count, vas()) - first;
+        int pages = Math.min(va + count, pagesPerMm) - first;
         if (pages <= 0) {
             return;
         }

@@ -35,7 +35,9 @@ final class TagCalls {
 
     private final SourceCoverage coverage;
 
-    /** Answers the C code's questions about the folio that it is saving or restoring. Each call announces its folio. */
+    /**
+     * The folio that the C code is saving or restoring. Set before each call, as the C code asks for its size and slot.
+     */
     private final HookFolio hookFolio;
 
     /** Gives the C code access to the tags of pages, the scratch pages included. */
@@ -96,14 +98,18 @@ final class TagCalls {
             return false;
         }
         long oldPte = env.pte(mm, va);
-        boolean restoresFromSwap = syncTagsRestoresFromSwap && PteCodec.isSwap(oldPte);
         boolean userCanReadTags = PteCodec.exposesTags(pte);
-        if (userCanReadTags && env.tagsLocked(PteCodec.pfn(pte))) {
-            // This is the second step, since PG_mte_lock is already held. Let the report say that Java set the flag.
-            coverage.recordSubstitution(Substitution.TAGS_IN_TWO_STEPS);
+        boolean isSecondStep = userCanReadTags && env.tagsLocked(PteCodec.pfn(pte));
+        if (isSecondStep) {
+            coverage.recordSubstitution(Substitution.TAGS_IN_TWO_STEPS); // tells the user that Java has set the flag
             env.setTagged(PteCodec.pfn(pte));
-        } else if (userCanReadTags || (restoresFromSwap && PteCodec.isValid(pte))) {
-            call("sync_tags", pte, restoresFromSwap ? swapPteForC(oldPte) : NO_SWAP_PTE);
+            return true;
+        }
+        // Old kernels restore saved tags here. So they need the call at each swap-in, even if the PTE is not tagged.
+        boolean passesSwapPte = syncTagsRestoresFromSwap && PteCodec.isSwap(oldPte);
+        boolean isSwapInOnOldKernel = passesSwapPte && PteCodec.isValid(pte);
+        if (userCanReadTags || isSwapInOnOldKernel) {
+            call("sync_tags", pte, passesSwapPte ? swapPteForC(oldPte) : NO_SWAP_PTE);
         }
         return true;
     }
@@ -113,14 +119,24 @@ final class TagCalls {
         return SWAP_PTE_MARK | ((long) PteCodec.swapType(pte) << HookFolio.SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
     }
 
-    /** Calls {@code arch_prepare_to_swap} for one page of a folio. Returns whether the tags were saved. */
+    /** Calls {@code arch_prepare_to_swap} once for a whole folio. Returns whether the tags were saved. */
+    boolean saveFolio(int headPfn, @SlotNo int firstSlot, int folioPages) {
+        return prepareToSwap(headPfn, firstSlot, folioPages, /* pageIndex= */ 0);
+    }
+
+    /** Like {@link #saveFolio}, but passes the folio's page number {@code pageIndex} instead of its head. */
     boolean prepareToSwap(int headPfn, @SlotNo int firstSlot, int folioPages, int pageIndex) {
         hookFolio.beginSave(headPfn, firstSlot, folioPages);
         long errno = sandbox.call("prepare_to_swap", headPfn + pageIndex);
         return errno == 0;
     }
 
-    /** Calls {@code arch_swap_restore} for one page of a folio. */
+    /** Calls {@code arch_swap_restore} once for a whole folio. */
+    void restoreFolio(@SlotNo int firstSlot, int headPfn, int folioPages) {
+        restore(firstSlot, headPfn, folioPages, /* pageIndex= */ 0);
+    }
+
+    /** Like {@link #restoreFolio}, but passes the folio's page number {@code pageIndex}, and that page's slot. */
     void restore(@SlotNo int firstSlot, int headPfn, int folioPages, int pageIndex) {
         hookFolio.beginRestore(headPfn, firstSlot, folioPages);
         @SlotNo int slot = Ids.slot(firstSlot + pageIndex);
@@ -134,7 +150,7 @@ final class TagCalls {
     /** Returns the slot's saved tags, or null if the C code has none for it. The C state does not change. */
     byte @Nullable [] peekSavedTags(@SlotNo int slot) {
         pageTags.beginPeek();
-        sandbox.runAndUndo(() -> restore(slot, HookFolio.PEEK_PFN, /* folioPages= */ 1, /* pageIndex= */ 0));
+        sandbox.runAndUndo(() -> restoreFolio(slot, HookFolio.PEEK_PFN, /* folioPages= */ 1));
         hookFolio.endUseOfScratchPage();
         return pageTags.peekedTags();
     }
@@ -156,7 +172,7 @@ final class TagCalls {
             byte[] tags = savedTags.get(slot);
             if (tags != null) {
                 pageTags.setTagsOfFillPage(tags);
-                prepareToSwap(HookFolio.FILL_PFN, Ids.slot(slot), /* folioPages= */ 1, /* pageIndex= */ 0);
+                saveFolio(HookFolio.FILL_PFN, Ids.slot(slot), /* folioPages= */ 1);
             }
         }
         hookFolio.endUseOfScratchPage();

@@ -24,17 +24,25 @@ import run.endive.runtime.Memory;
  * <p>The C code calls kernel functions, for example to allocate memory or to test a page flag. WebAssembly calls such
  * outside functions <em>imports</em>. {@link #importHandlers} connects each import to the Java code that implements it.
  *
- * <p>When a hook returns, this class takes a snapshot of the C state. A search for bugs uses the snapshots to return to
- * earlier states.
+ * <p>When a hook returns, this class takes a snapshot of the C state: the globals, the heap, and the orders in which
+ * locks have been taken (to detect deadlocks). A search for bugs uses the snapshots to return to earlier states.
+ *
+ * <p>Where pagetwin does something in place of the C code, or leaves a case untested, {@code recordSubstitution} adds a
+ * note to the test report.
  */
 final class TagSandbox {
     /** Heap bytes for whatever the C code allocates besides saved tags. */
     private static final int SPARE_HEAP_BYTES = 0x8000;
 
+    /** The snapshot of the whole C state before any hook has run. */
+    private static final long[] BOOT_SNAPSHOT = LocksInC.SNAPSHOT_AT_BOOT;
+
     /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
 
+    /** The folio that the running hook is saving or restoring. */
     private final HookFolio hookFolio;
+
     private final PageTagsForC pageTags;
     private final PageFlagsForC pageFlags;
     private final AllocationFailures allocationFailures;
@@ -45,8 +53,8 @@ final class TagSandbox {
     /** The C functions that have been looked up so far, by name. */
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
 
-    /** The C state after the latest hook: the globals, the heap, and the orders in which locks have been taken. */
-    private long[] snapshot = LocksInC.SNAPSHOT_AT_BOOT;
+    /** The C state after the latest hook. */
+    private long[] snapshot = BOOT_SNAPSHOT;
 
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
     TagSandbox(SourceCompiler compiler, ArchEnv env, HookFolio hookFolio, PageTagsForC pageTags) {
@@ -108,7 +116,8 @@ final class TagSandbox {
     }
 
     void takeSnapshot() {
-        snapshot = locks.appendLockOrders(heap.save());
+        long[] globalsAndHeap = heap.save();
+        snapshot = locks.appendLockOrders(globalsAndHeap);
     }
 
     void load(long[] saved) {
@@ -118,7 +127,7 @@ final class TagSandbox {
 
     /** Resets the heap and the lock orders. {@link #snapshot()} is stale until the next {@link #takeSnapshot}. */
     void resetToBoot() {
-        restoreHeapAndLocks(LocksInC.SNAPSHOT_AT_BOOT);
+        restoreHeapAndLocks(BOOT_SNAPSHOT);
     }
 
     private void restoreHeapAndLocks(long[] saved) {
@@ -175,14 +184,14 @@ final class TagSandbox {
     // ---- imports for memory
 
     private void addMemoryHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
-        handlers.put("alloc", args -> alloc((int) args[0], /* mayFail= */ args[1] != 0));
-        handlers.put("free", returningVoid(args -> free((int) args[0])));
-        handlers.put("node_fails", args -> allocationFailures.failsXarrayNode() ? 1 : 0);
+        handlers.put("alloc", args -> alloc(/* bytes= */ (int) args[0], /* mayFail= */ args[1] != 0));
+        handlers.put("free", returningVoid(args -> free(/* address= */ (int) args[0])));
+        handlers.put("node_fails", args -> allocationFailures.shouldFailXarrayNode() ? 1 : 0);
     }
 
     /** Allocates from the C heap. Returns the address, or NULL for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
-        if (mayFail && allocationFailures.failsAllocation()) {
+        if (mayFail && allocationFailures.shouldFailHeapAllocation()) {
             return Heap.NULL;
         }
         int address = heap.alloc(bytes);
@@ -203,36 +212,59 @@ final class TagSandbox {
     // ---- imports for locks
 
     private void addLockHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
-        handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]) ? 1 : 0);
+        handlers.put("lock", args -> {
+            int address = (int) args[0];
+            return lock(address, /* modeBits= */ (int) args[1], /* callSite= */ (int) args[2]) ? 1 : 0;
+        });
         handlers.put("unlock", returningVoid(args -> locks.unlock((int) args[0], (int) args[1])));
-        // test_and_set_bit calls this. An atomic operation never sees stale flags, so the model treats it like a lock.
-        handlers.put("own_lock", returningVoid(args -> env.ownLockTaken()));
+        // Despite its name, this import takes no lock. test_and_set_bit calls it, since that sees the latest flags.
+        handlers.put("own_lock", returningVoid(args -> showLatestPageFlags()));
+    }
+
+    /**
+     * To simulate a race, the model may show a hook an outdated {@code PG_mte_tagged}: clear, though another task has
+     * just set it. This method ends that, as a lock or an atomic operation would.
+     */
+    private void showLatestPageFlags() {
+        env.ownLockTaken();
     }
 
     /** Takes a lock, and checks for deadlock. Returns false if a trylock fails. */
     private boolean lock(int address, int modeBits, int callSite) {
-        // Tell the model that the C code holds a lock. rcu_read_lock() does not count, since it excludes no other task.
+        // rcu_read_lock() does not count, since it excludes no other task.
         if (address != LocksInC.RCU_ADDRESS) {
-            env.ownLockTaken();
+            showLatestPageFlags();
         }
         return locks.lock(address, modeBits, callSite, instance.isInspecting());
     }
 
     // ---- imports for pages
 
-    /** The first argument of each of these imports is a PFN. */
     private void addPageHandlers(Map<String, WasmInstance.ImportHandler> handlers) {
-        handlers.put("swap_entry", args -> hookFolio.swapEntryOf((int) args[0]));
-        handlers.put("folio_head", args -> hookFolio.folioHeadOf((int) args[0]));
-        handlers.put("folio_nr_pages", args -> hookFolio.folioPagesOf((int) args[0]));
-        handlers.put("page_flag", args -> pageFlags.testPageFlag((int) args[0], (int) args[1]) ? 1 : 0);
-        handlers.put("try_lock", args -> pageTags.tryLock((int) args[0]) ? 1 : 0);
-        handlers.put("set_tagged", returningVoid(args -> pageTags.setTagged((int) args[0])));
-        handlers.put("flag_after_restore", returningVoid(args -> setTaggedAfterRestore((int) args[0])));
-        handlers.put("read_tags", returningVoid(args -> pageTags.readTags(memory(), (int) args[0], (int) args[1])));
-        handlers.put("write_tags", returningVoid(args -> pageTags.writeTags(memory(), (int) args[0], (int) args[1])));
-        handlers.put("zero_tags", returningVoid(args -> pageTags.zeroTags((int) args[0])));
-        handlers.put("copy_tags", returningVoid(args -> env.copyTags(Ids.pfn((int) args[0]), Ids.pfn((int) args[1]))));
+        handlers.put("swap_entry", args -> hookFolio.swapEntryOf(pfn(args)));
+        handlers.put("folio_head", args -> hookFolio.folioHeadOf(pfn(args)));
+        handlers.put("folio_nr_pages", args -> hookFolio.folioPagesOf(pfn(args)));
+        handlers.put("page_flag", args -> {
+            int flag = (int) args[1];
+            return pageFlags.testPageFlag(pfn(args), flag) ? 1 : 0;
+        });
+        handlers.put("try_lock", args -> pageTags.tryLock(pfn(args)) ? 1 : 0);
+        handlers.put("set_tagged", returningVoid(args -> pageTags.setTagged(pfn(args))));
+        handlers.put("flag_after_restore", returningVoid(args -> setTaggedAfterRestore(pfn(args))));
+        handlers.put("read_tags", returningVoid(args -> pageTags.readTags(memory(), pfn(args), tagBuffer(args))));
+        handlers.put("write_tags", returningVoid(args -> pageTags.writeTags(memory(), pfn(args), tagBuffer(args))));
+        handlers.put("zero_tags", returningVoid(args -> pageTags.zeroTags(pfn(args))));
+        handlers.put("copy_tags", returningVoid(args -> env.copyTags(Ids.pfn(pfn(args)), Ids.pfn((int) args[1]))));
+    }
+
+    /** The first argument of each import for pages. */
+    private static int pfn(long[] args) {
+        return (int) args[0];
+    }
+
+    /** The second argument of {@code read_tags} and {@code write_tags}: the address of a buffer in the C memory. */
+    private static int tagBuffer(long[] args) {
+        return (int) args[1];
     }
 
     /**
@@ -306,16 +338,19 @@ final class TagSandbox {
             expectsWarning = false;
         }
 
-        /** Decides whether an allocation fails. */
-        boolean failsAllocation() {
+        /**
+         * Decides whether an allocation from the C heap fails. This asks the model even outside a save, so that the
+         * model can reject an allocation in a hook that must not allocate.
+         */
+        boolean shouldFailHeapAllocation() {
             if (!hookFolio.isBeingSaved()) {
                 hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
             }
             return modelInjectsFailure();
         }
 
-        /** Decides whether an XArray gets no memory for a new node. Outside a save, the model is not even asked. */
-        boolean failsXarrayNode() {
+        /** Decides whether an XArray gets no memory for a new node. Outside a save, that is allowed and succeeds. */
+        boolean shouldFailXarrayNode() {
             if (!hookFolio.isBeingSaved()) {
                 hookFolio.recordSubstitution(Substitution.RELIABLE_ALLOCATION);
                 return false;
@@ -327,9 +362,11 @@ final class TagSandbox {
             if (hookFolio.isFillingSlot()) {
                 return false; // pagetwin is setting a slot's tags from a scratch page, which must succeed
             }
-            boolean fails = !env.allocTagBuffer();
-            expectsWarning |= fails;
-            return fails;
+            boolean succeeds = env.allocTagBuffer(); // allocates nothing, and only asks the model
+            if (!succeeds) {
+                expectsWarning = true;
+            }
+            return !succeeds;
         }
 
         /** Linux warns on purpose when it cannot store tags. So after a failure, this method accepts one warning. */
