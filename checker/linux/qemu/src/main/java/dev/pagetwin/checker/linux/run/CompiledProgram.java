@@ -158,7 +158,7 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
 
     /** Whether the results for the program's problems would leave the user in the dark about how it ended. */
     private static boolean mustReportEnd(ProgramEnd end, List<TestResult> problems, Baseline accepted) {
-        if (problems.isEmpty() || end.reachedLimit()) {
+        if (problems.isEmpty() || end.hasUsedUpBudget()) {
             return true;
         }
         // A known crash is excused, but the user must learn that the rest of the program has not run.

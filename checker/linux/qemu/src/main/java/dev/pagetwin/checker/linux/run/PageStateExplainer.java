@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
-import dev.pagetwin.checker.linux.triage.timeline.ShownKernel;
+import dev.pagetwin.checker.linux.triage.timeline.InspectedKernel;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.litmus.BreakingRun;
 import java.nio.file.Path;
@@ -126,14 +126,14 @@ public record PageStateExplainer(KernelRun run) {
         VmConfig baseVm = run.target().base();
         Runner baseRunner = run.base();
         if (baseRunner != null && baseVm != null) {
-            return readOn(ShownKernel.of(run.runner(), testedVm), ShownKernel.of(baseRunner, baseVm), rerun);
+            return readOn(InspectedKernel.of(run.runner(), testedVm), InspectedKernel.of(baseRunner, baseVm), rerun);
         }
         // Our QEMU plugin needs the layout of the kernel's structs to read pages, unless its monitoring is turned off.
         boolean lacksLayout = testedVm.layout().equals(Layout.NONE) && testedVm.isMonitored();
         if (lacksLayout) {
             return findLayoutAndRead(testedVm, rerun);
         }
-        return readOn(ShownKernel.of(run.runner(), testedVm), /* base= */ null, rerun);
+        return readOn(InspectedKernel.of(run.runner(), testedVm), /* base= */ null, rerun);
     }
 
     /**
@@ -151,14 +151,14 @@ public record PageStateExplainer(KernelRun run) {
             // Release the guest, which may have crashed, and read what can be read without a layout.
             withoutLayout.close();
             String whyNotFullyReadable = String.valueOf(e.getMessage());
-            return readOn(new ShownKernel(withoutLayout, whyNotFullyReadable), /* base= */ null, rerun);
+            return readOn(new InspectedKernel(withoutLayout, whyNotFullyReadable), /* base= */ null, rerun);
         }
         try (Runner withLayout = new Runner(vmWithLayout)) {
-            return readOn(ShownKernel.of(withLayout, vmWithLayout), /* base= */ null, rerun);
+            return readOn(InspectedKernel.of(withLayout, vmWithLayout), /* base= */ null, rerun);
         }
     }
 
-    private StateTable readOn(ShownKernel tested, @Nullable ShownKernel base, Rerun rerun) {
+    private StateTable readOn(InspectedKernel tested, @Nullable InspectedKernel base, Rerun rerun) {
         Stop stop = run.context().stop();
         return StateTable.read(rerun.finding(), rerun.callsBeforeSnapshot(), tested, base, stop);
     }

@@ -86,7 +86,7 @@ public sealed interface ProgramEvidence extends Evidence {
     /** How a program's run has ended. Any problems during the run are reported separately. */
     record ProgramEnd(String test, Execution run) implements ProgramEvidence {
         /** Whether the run was stopped because it had used up a budget. {@code exceededLimit()} names that budget. */
-        public boolean reachedLimit() {
+        public boolean hasUsedUpBudget() {
             return !run.exceededLimit().isEmpty();
         }
 
@@ -96,7 +96,7 @@ public sealed interface ProgramEvidence extends Evidence {
 
         @Override
         public String message() {
-            if (reachedLimit()) {
+            if (hasUsedUpBudget()) {
                 return "the program has used up its " + run.exceededLimit();
             }
             return run.hasEnded() ? TestOutput.summaryOf(run) : "a known failure has ended the program";

@@ -248,7 +248,7 @@ public final class VerdictTable {
     /** Whether a user's program has used up its budget, or has stopped for another reason before it could exit. */
     private static boolean wasCutShort(ProgramEnd end) {
         boolean hasExitedOrWasKilled = end.run().hasEnded();
-        return end.reachedLimit() || !hasExitedOrWasKilled;
+        return end.hasUsedUpBudget() || !hasExitedOrWasKilled;
     }
 
     /** Returns the result of one observation. */

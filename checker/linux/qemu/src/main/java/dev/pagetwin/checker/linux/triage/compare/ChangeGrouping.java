@@ -135,7 +135,7 @@ final class ChangeGrouping {
     }
 
     private boolean differsIn(Transition transition, String observableName) {
-        return differences.include(transition, observableName);
+        return differences.differsIn(transition, observableName);
     }
 
     /** Whether a transition differs in a call's result, in data or in the state of a page. */

@@ -39,7 +39,7 @@ final class UnreportedDifferences {
     }
 
     /** Whether the named observable is among the unreported differences of a transition. */
-    boolean include(Transition transition, String observable) {
+    boolean differsIn(Transition transition, String observable) {
         return Change.findDifference(of(transition), observable).isPresent();
     }
 

@@ -65,7 +65,7 @@ public record StateTable(
      *     had run before that snapshot; otherwise 0
      */
     public static StateTable read(
-            Finding finding, int callsBeforeSnapshot, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {
+            Finding finding, int callsBeforeSnapshot, InspectedKernel tested, @Nullable InspectedKernel base, Stop stop) {
         return StateTableReader.read(finding, callsBeforeSnapshot, tested, base, stop);
     }
 

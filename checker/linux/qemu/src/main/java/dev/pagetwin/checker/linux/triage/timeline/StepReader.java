@@ -37,7 +37,7 @@ final class StepReader {
     private static final String REPORT_EACH_PAGE = "each";
 
     private final ReadingPlan plan;
-    private final ShownKernel kernel;
+    private final InspectedKernel kernel;
 
     /** The pages that were read after each step, by the number of the step's last call. */
     private final Map<Integer, Map<PageAddress, PageReading>> pagesByStep = new HashMap<>();
@@ -47,7 +47,7 @@ final class StepReader {
 
     private boolean mayHaveReadForeignData;
 
-    StepReader(ReadingPlan plan, ShownKernel kernel) {
+    StepReader(ReadingPlan plan, InspectedKernel kernel) {
         this.plan = plan;
         this.kernel = kernel;
     }

@@ -37,7 +37,7 @@ final class TimelineReader {
      */
     private final int callsBeforeSnapshot;
 
-    private final ShownKernel kernel;
+    private final InspectedKernel kernel;
     private final StepReader stepReader;
 
     /** Sentences for the user on what was not read, and why. */
@@ -45,7 +45,7 @@ final class TimelineReader {
 
     private boolean hasPanickedOrStalled;
 
-    TimelineReader(ReadingPlan plan, int callsBeforeSnapshot, ShownKernel kernel) {
+    TimelineReader(ReadingPlan plan, int callsBeforeSnapshot, InspectedKernel kernel) {
         this.callsBeforeSnapshot = callsBeforeSnapshot;
         this.plan = plan;
         this.program = plan.finding().program();

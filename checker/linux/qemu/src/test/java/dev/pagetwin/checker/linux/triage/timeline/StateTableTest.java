@@ -30,8 +30,8 @@ class StateTableTest {
 
     private static final String PATCHED = "frames 512 on mmap;";
 
-    private static ShownKernel kernel(String bugs) {
-        return new ShownKernel(new Runner(FakeKernel.parse(bugs)), "");
+    private static InspectedKernel kernel(String bugs) {
+        return new InspectedKernel(new Runner(FakeKernel.parse(bugs)), "");
     }
 
     private static Finding failingAtLastCall(String text) {
@@ -101,7 +101,7 @@ class StateTableTest {
     void earlierProgramsRunFirst() {
         Finding alone = failingAtLastCall(SWAPOFF);
         Finding finding = new Finding(List.of(Program.parse("setup; mmap; munmap")), alone.program(), alone.failure());
-        ShownKernel patched = kernel(PATCHED + "unsaved-tags on madvise.pageout after munmap");
+        InspectedKernel patched = kernel(PATCHED + "unsaved-tags on madvise.pageout after munmap");
 
         assertThat(StateTable.read(finding, 0, patched, kernel(BASE), Stop.NEVER)
                         .firstDifferingCall())
@@ -148,8 +148,8 @@ class StateTableTest {
 
     @Test
     void whatCannotBeReadIsNoDifference() {
-        ShownKernel ownStore =
-                new ShownKernel(kernel(PATCHED + "unsaved-tags on mmap").runner(), "found no MTE_PAGES");
+        InspectedKernel ownStore =
+                new InspectedKernel(kernel(PATCHED + "unsaved-tags on mmap").runner(), "found no MTE_PAGES");
         StateTable table = StateTable.read(failingAtLastCall(SWAPOFF), 0, ownStore, kernel(BASE), Stop.NEVER);
 
         assertThat(table.firstDifferingCall()).isZero();
@@ -162,7 +162,7 @@ class StateTableTest {
             throw new GuestException("QEMU was killed");
         });
         StateTable table =
-                StateTable.read(failingAtLastCall(SWAPOFF), 0, new ShownKernel(broken, ""), null, Stop.NEVER);
+                StateTable.read(failingAtLastCall(SWAPOFF), 0, new InspectedKernel(broken, ""), null, Stop.NEVER);
 
         assertThat(table.notes()).containsExactly("The reading ended early: QEMU was killed.");
     }
@@ -256,7 +256,7 @@ class StateTableTest {
             return (Vm) Proxy.newProxyInstance(Vm.class.getClassLoader(), new Class<?>[] {Vm.class}, logging);
         });
         StateTable table =
-                StateTable.read(failingAtLastCall(SWAPOFF), 3, new ShownKernel(runner, ""), null, Stop.NEVER);
+                StateTable.read(failingAtLastCall(SWAPOFF), 3, new InspectedKernel(runner, ""), null, Stop.NEVER);
         assertThat(requests)
                 .containsSequence("restore", "runTo 3", "save", "restore")
                 .containsOnlyOnce("save");

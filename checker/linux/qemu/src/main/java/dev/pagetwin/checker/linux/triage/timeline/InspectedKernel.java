@@ -10,14 +10,14 @@ import java.util.List;
  *
  * @param whyNotFullyReadable why the plugin cannot read all of its state; empty if it can
  */
-public record ShownKernel(Runner runner, String whyNotFullyReadable) {
+public record InspectedKernel(Runner runner, String whyNotFullyReadable) {
     /** The kernel of a runner whose guests have this configuration. */
-    public static ShownKernel of(Runner runner, VmConfig vm) {
+    public static InspectedKernel of(Runner runner, VmConfig vm) {
         if (!vm.isMonitored()) {
-            return new ShownKernel(runner, "the kernel runs with " + VmConfig.NO_MONITORS);
+            return new InspectedKernel(runner, "the kernel runs with " + VmConfig.NO_MONITORS);
         }
         List<String> missing = vm.layout().missing(Layout.Part.SAVED_TAGS);
-        return new ShownKernel(runner, missing.isEmpty() ? "" : "found no " + missing.get(0) + " in this kernel");
+        return new InspectedKernel(runner, missing.isEmpty() ? "" : "found no " + missing.get(0) + " in this kernel");
     }
 
     boolean isFullyReadable() {
