@@ -6,7 +6,6 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,7 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,8 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that line, one with an mlock, and so on. The case as written and these further cases are a <em>family</em>.
  *
  * @param test the test with only the runnable cases
- * @param skipped messages about the families in which nothing runs, such as "2 cases skipped: REASON"
- * @param leftOut messages that name the calls that were not tried at the {@code any} line
+ * @param skipped messages about whole families that do not run, such as "2 cases skipped: REASON". These messages count
+ *     a family as one case, as the test's author wrote it
+ * @param leftOut messages about single calls that were not tried at the {@code any} line
  */
 public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
     /**
@@ -52,66 +52,6 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return select(forPageSize, whySkipped);
     }
 
-    private static RunnableCases select(Litmus wholeTest, Function<Litmus.Case, @Nullable String> whySkipped) {
-        Obstacles obstacles = new Obstacles();
-        List<Litmus.Case> runnable = new ArrayList<>();
-        for (Litmus.Case testCase : wholeTest.cases()) {
-            if (obstacles.rulesOutFamilyOf(testCase)) {
-                continue;
-            }
-            String reason = whySkipped.apply(testCase);
-            if (reason == null) {
-                runnable.add(testCase);
-            } else {
-                obstacles.add(testCase, reason);
-            }
-        }
-        Litmus test = wholeTest.withRunnableCases(runnable, obstacles.affectedFamilies());
-        List<String> skipped = describeSkippedFamilies(obstacles.reasonsOfFamiliesWithout(runnable));
-        List<String> leftOut = test.hasWildcardLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of();
-        return new RunnableCases(test, skipped, leftOut);
-    }
-
-    /** Remembers why cases cannot run. A family is identified by the values of its variables. */
-    private static final class Obstacles {
-        private final Map<Map<String, String>, String> firstReasonByFamily = new HashMap<>();
-        private final Set<Map<String, String>> familiesRuledOut = new HashSet<>();
-
-        void add(Litmus.Case testCase, String reason) {
-            firstReasonByFamily.putIfAbsent(testCase.valueByVariable(), reason);
-            // The case as written comes first. If it cannot run, skip its whole family. Otherwise "any" could insert
-            // an exit before the unsupported call, and that case would PASS without testing anything.
-            boolean isAsWritten = testCase.anyChoice().chosenCalls().isEmpty();
-            if (isAsWritten) {
-                familiesRuledOut.add(testCase.valueByVariable());
-            }
-        }
-
-        boolean rulesOutFamilyOf(Litmus.Case testCase) {
-            return familiesRuledOut.contains(testCase.valueByVariable());
-        }
-
-        /** The families in which at least one case cannot run. */
-        Set<Map<String, String>> affectedFamilies() {
-            return firstReasonByFamily.keySet();
-        }
-
-        /** One reason for each family that has no runnable case at all. */
-        Collection<String> reasonsOfFamiliesWithout(List<Litmus.Case> runnable) {
-            Map<Map<String, String>, String> reasons = new HashMap<>(firstReasonByFamily);
-            runnable.forEach(testCase -> reasons.remove(testCase.valueByVariable()));
-            return reasons.values();
-        }
-    }
-
-    /** One message for each distinct reason, with the number of families that are skipped for that reason. */
-    private static List<String> describeSkippedFamilies(Collection<String> reasonOfEachFamily) {
-        Set<String> sortedReasons = new TreeSet<>(reasonOfEachFamily);
-        return sortedReasons.stream()
-                .map(reason -> describeSkipped(Collections.frequency(reasonOfEachFamily, reason), reason))
-                .toList();
-    }
-
     /** All messages about the cases that do not run. */
     public List<String> messages() {
         return Stream.concat(skipped.stream(), leftOut.stream()).toList();
@@ -124,9 +64,71 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
             caveats.add("some cases were skipped");
         }
         if (!test.partlyRunnableFamilies().isEmpty()) {
-            caveats.add("any left out some calls");
+            caveats.add("any left out some calls"); // in all messages, "any" is the test's keyword
         }
         return caveats;
+    }
+
+    /** What {@link #select} has learnt about one family. */
+    private static final class Family {
+        /** The first reason found why one of its cases cannot run, or null if there is none. */
+        @Nullable String firstObstacle;
+
+        boolean cannotRunAsWritten;
+        boolean hasRunnableCase;
+    }
+
+    private static RunnableCases select(Litmus wholeTest, Function<Litmus.Case, @Nullable String> whySkipped) {
+        // The cases of a family share the values of the variables, such as {n=1}.
+        Map<Map<String, String>, Family> familyByValues = new HashMap<>();
+        List<Litmus.Case> runnable = new ArrayList<>();
+        for (Litmus.Case testCase : wholeTest.cases()) {
+            Family family = familyByValues.computeIfAbsent(testCase.valueByVariable(), values -> new Family());
+            // The case as written comes first. If it cannot run, skip its whole family. Otherwise "any" could insert
+            // an exit before the unsupported call, and that case would PASS without testing anything.
+            if (family.cannotRunAsWritten) {
+                continue;
+            }
+            String obstacle = whySkipped.apply(testCase);
+            if (obstacle == null) {
+                runnable.add(testCase);
+                family.hasRunnableCase = true;
+                continue;
+            }
+            family.cannotRunAsWritten = testCase.anyChoice().chosenCalls().isEmpty();
+            if (family.firstObstacle == null) {
+                family.firstObstacle = obstacle;
+            }
+        }
+        Litmus test = wholeTest.withRunnableCases(runnable, partlyRunnableFamilies(familyByValues));
+        List<String> skipped = describeSkippedFamilies(familyByValues.values());
+        List<String> leftOut = test.hasWildcardLine() ? describeLeftOut(wholeTest.cases(), runnable) : List.of();
+        return new RunnableCases(test, skipped, leftOut);
+    }
+
+    /** The variables' values of each family in which some cases can run and others cannot. */
+    private static Set<Map<String, String>> partlyRunnableFamilies(Map<Map<String, String>, Family> familyByValues) {
+        Set<Map<String, String>> partlyRunnable = new HashSet<>();
+        familyByValues.forEach((values, family) -> {
+            if (family.hasRunnableCase && family.firstObstacle != null) {
+                partlyRunnable.add(values);
+            }
+        });
+        return partlyRunnable;
+    }
+
+    /** One message for each distinct reason, with the number of families that are skipped for that reason. */
+    private static List<String> describeSkippedFamilies(Collection<Family> families) {
+        Map<String, Integer> countByReason = new TreeMap<>();
+        for (Family family : families) {
+            String reason = family.firstObstacle;
+            if (reason != null && !family.hasRunnableCase) {
+                countByReason.merge(reason, 1, Integer::sum);
+            }
+        }
+        return countByReason.entrySet().stream()
+                .map(entry -> describeSkipped(entry.getValue(), entry.getKey()))
+                .toList();
     }
 
     private static String describeSkipped(int cases, String reason) {

@@ -19,27 +19,6 @@ public record Sizes(int pageSize) {
     /** The page sizes of arm64. */
     static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
 
-    /**
-     * Splits a sum into its terms: {@code +2*cont-1} into {@code +2*cont} and {@code -1}. Matches the empty position
-     * between an operand and a following sign.
-     */
-    private static final String BEFORE_TERM = "(?<=\\w)(?=[-+])";
-
-    /** Splits a product before each operator: {@code *3*pmd/2} into {@code *3}, {@code *pmd} and {@code /2}. */
-    private static final String BEFORE_FACTOR = "(?=[*/])";
-
-    /** Matches {@code 12}, {@code cont} or {@code -pmd}. */
-    private static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
-
-    /**
-     * Matches an innermost pair of brackets, as in {@code 2*(cont-1)}. Group 1 is its content. The lookbehind and the
-     * lookahead reject brackets that touch an operand or another pair without an operator, as in {@code 2(cont)}.
-     */
-    private static final Pattern BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
-
-    /** Operands that are joined by operators, without brackets, such as {@code 2*cont-1}. */
-    private static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
-
     /** Matches each of {@code 1}, {@code cont} and {@code 2*cont} in the list {@code 1,cont..2*cont}. */
     private static final Pattern VALUE_IN_LIST = Pattern.compile("[^,.]+");
 
@@ -50,27 +29,7 @@ public record Sizes(int pageSize) {
      * @throws IllegalArgumentException if it divides by 0, or overflows
      */
     String evaluateAsPages(String text) {
-        // Replace the brackets by their values, from the inside out.
-        String withoutBrackets = text;
-        Matcher brackets = BRACKETS.matcher(withoutBrackets);
-        while (brackets.find()) {
-            withoutBrackets = brackets.replaceAll(found -> evaluateAsPages(String.valueOf(found.group(1))));
-            brackets.reset(withoutBrackets);
-        }
-        if (!EXPRESSION.matcher(withoutBrackets).matches()) {
-            return text;
-        }
-        try {
-            int sum = 0;
-            // With a leading "+", every term begins with its sign.
-            for (String term : ("+" + withoutBrackets).split(BEFORE_TERM)) {
-                int product = evaluateProduct(term.substring(1));
-                sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
-            }
-            return Integer.toString(sum);
-        } catch (ArithmeticException e) {
-            throw new IllegalArgumentException("found " + text + ", expected a size such as 2*cont or pmd/2", e);
-        }
+        return new Calculator(pagesInContpteBlock(), pagesInPmd()).evaluate(text);
     }
 
     /**
@@ -81,10 +40,12 @@ public record Sizes(int pageSize) {
      */
     String evaluateAsOrder(String text) {
         String value = evaluateAsPages(text);
-        boolean namesSize = text.contains("cont") || text.contains("pmd");
-        boolean isUnchanged = value.equals(text); // a plain number, or not an expression
-        if (isUnchanged || !namesSize) {
+        if (!text.contains("cont") && !text.contains("pmd")) {
             return value;
+        }
+        boolean isExpression = !value.equals(text); // a word such as "control" is not
+        if (!isExpression) {
+            return text;
         }
         int pages = Integer.parseInt(value);
         if (Integer.bitCount(pages) != 1) {
@@ -98,10 +59,14 @@ public record Sizes(int pageSize) {
      * {@code 2*$n} with {@code n=cont-1} becomes {@code 2*(cont-1)}.
      */
     static String bracketIfNeeded(String value) {
-        return EXPRESSION.matcher(value).matches() && !value.matches(OPERAND) ? "(" + value + ")" : value;
+        boolean hasOperators = Calculator.EXPRESSION.matcher(value).matches() && !value.matches(Calculator.OPERAND);
+        return hasOperators ? "(" + value + ")" : value;
     }
 
-    /** Evaluates the ends of each range in a list. With 4K pages, {@code 1,cont..2*cont} becomes {@code 1,16..32}. */
+    /**
+     * Evaluates only the ranges in a list, and leaves its single values as they are. With 4K pages,
+     * {@code pmd,cont..2*cont} becomes {@code pmd,16..32}.
+     */
     String evaluateRangeEnds(String list) {
         return Stream.of(list.split(",", -1))
                 .map(part -> part.contains("..") ? evaluateEach(part, this::evaluateAsPages) : part)
@@ -109,8 +74,8 @@ public record Sizes(int pageSize) {
     }
 
     /**
-     * Applies {@link #evaluateAsPages} or {@link #evaluateAsOrder} to each value of a list, and to each end of its
-     * ranges.
+     * Evaluates everything in a list, both single values and ranges. With {@link #evaluateAsPages} and 4K pages,
+     * {@code pmd,cont..2*cont} becomes {@code 512,16..32}.
      */
     static String evaluateEach(String list, UnaryOperator<String> compute) {
         return VALUE_IN_LIST.matcher(list).replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
@@ -121,33 +86,84 @@ public record Sizes(int pageSize) {
      * {@code hugepages-64kB.X}.
      */
     public String resolveCounterName(String name) {
-        String resolved = name;
-        for (String size : List.of("cont", "pmd")) {
-            int kilobytes = pageSize / 1024 * evaluateOperand(size);
-            resolved = resolved.replace("-" + size + ".", "-" + kilobytes + "kB.");
+        int pageKilobytes = pageSize / 1024;
+        return name.replace("-cont.", "-" + pageKilobytes * pagesInContpteBlock() + "kB.")
+                .replace("-pmd.", "-" + pageKilobytes * pagesInPmd() + "kB.");
+    }
+
+    private int pagesInContpteBlock() {
+        int pageBits = Integer.numberOfTrailingZeros(pageSize);
+        int bitsMappedByOnePte = pageBits; // selects blocks of PTEs, as opposed to blocks of PMDs
+        return ContpteRule.blockSize(pageBits, bitsMappedByOnePte);
+    }
+
+    private int pagesInPmd() {
+        return pageSize / Long.BYTES; // a page table is one page of 8-byte entries
+    }
+
+    /** Integer arithmetic with {@code + - * /}, brackets, and the two constants {@code cont} and {@code pmd}. */
+    private record Calculator(int cont, int pmd) {
+        /** Matches {@code 12}, {@code cont} or {@code -pmd}. */
+        static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
+
+        /** Operands that are joined by operators, without brackets, such as {@code 2*cont-1}. */
+        static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
+
+        /**
+         * Matches the brackets in {@code 2*(cont-1)}, and captures their content. Does not match if an operator is
+         * missing beside them, as in {@code 2(cont)}.
+         */
+        static final Pattern INNERMOST_BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
+
+        /** The value of an expression, or the unchanged text if it is not an expression. */
+        String evaluate(String text) {
+            String withoutBrackets = text;
+            while (INNERMOST_BRACKETS.matcher(withoutBrackets).find()) {
+                withoutBrackets = evaluateInnermostBrackets(withoutBrackets);
+            }
+            if (!EXPRESSION.matcher(withoutBrackets).matches()) {
+                return text;
+            }
+            try {
+                return Integer.toString(evaluateSum(withoutBrackets));
+            } catch (ArithmeticException e) {
+                throw new IllegalArgumentException("found " + text + ", expected a size such as 2*cont or pmd/2", e);
+            }
         }
-        return resolved;
-    }
 
-    private int evaluateProduct(String term) {
-        int product = 1;
-        // With a leading "*", every factor begins with its operator.
-        for (String factor : ("*" + term).split(BEFORE_FACTOR)) {
-            int operand = evaluateOperand(factor.substring(1));
-            product = factor.startsWith("*") ? Math.multiplyExact(product, operand) : product / operand;
+        /** Turns {@code 2*(1+(8/2))} into {@code 2*(1+4)}. */
+        private String evaluateInnermostBrackets(String text) {
+            return INNERMOST_BRACKETS.matcher(text).replaceAll(found -> evaluate(String.valueOf(found.group(1))));
         }
-        return product;
-    }
 
-    private int evaluateOperand(String text) {
-        return switch (text) {
-            case "cont" -> ContpteRule.blockSize(/* pageBits= */ pageShift(), /* shift= */ pageShift());
-            case "pmd" -> pageSize / Long.BYTES; // a page table is one page of 8-byte entries
-            default -> text.startsWith("-") ? -evaluateOperand(text.substring(1)) : Integer.parseInt(text);
-        };
-    }
+        private int evaluateSum(String text) {
+            // Cut before each sign that follows an operand: "2*cont-1" gives "+2*cont" and "-1".
+            String[] signedTerms = ("+" + text).split("(?<=\\w)(?=[-+])");
+            int sum = 0;
+            for (String term : signedTerms) {
+                int product = evaluateProduct(term.substring(1));
+                sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
+            }
+            return sum;
+        }
 
-    private int pageShift() {
-        return Integer.numberOfTrailingZeros(pageSize);
+        private int evaluateProduct(String text) {
+            // Cut before each operator: "3*pmd/2" gives "*3", "*pmd" and "/2".
+            String[] factors = ("*" + text).split("(?=[*/])");
+            int product = 1;
+            for (String factor : factors) {
+                int operand = evaluateOperand(factor.substring(1));
+                product = factor.startsWith("*") ? Math.multiplyExact(product, operand) : product / operand;
+            }
+            return product;
+        }
+
+        private int evaluateOperand(String text) {
+            return switch (text) {
+                case "cont" -> cont;
+                case "pmd" -> pmd;
+                default -> text.startsWith("-") ? -evaluateOperand(text.substring(1)) : Integer.parseInt(text);
+            };
+        }
     }
 }

@@ -65,16 +65,28 @@ public final class DesignColumn implements Column {
         if (!hasResult || !isComplete(testCase)) {
             return allowed;
         }
-        // If the model does not know this release, allow every outcome that occurs on some known release.
-        boolean isKnownRelease = releases().contains(release);
         results.resultOf(testCase).outcomes().forEach((outcome, runs) -> {
-            boolean occursOnRelease =
-                    occursOnAllReleases(runs) || runs.release().equals(release);
-            if (!isKnownRelease || occursOnRelease) {
-                allowed.add(testCase.anyChoice().renumberedAsInFile(outcome));
+            if (mayOccurOn(release, runs)) {
+                allowed.add(asInTable(testCase, outcome));
             }
         });
         return allowed;
+    }
+
+    /** Whether a release may have the outcome of these runs. */
+    private boolean mayOccurOn(String release, CaseResult.Runs runs) {
+        if (!releases().contains(release)) {
+            return true; // a release that the model does not know may behave like each of those that it knows
+        }
+        return occursOnAllReleases(runs) || runs.release().equals(release);
+    }
+
+    /**
+     * An outcome as the table shows it. A case may have extra calls, inserted at the test's {@code any} line. The table
+     * leaves their facts out, and numbers the other calls as the test's file does.
+     */
+    private static RunOutcome asInTable(Litmus.Case testCase, RunOutcome outcome) {
+        return testCase.anyChoice().renumberedAsInFile(outcome);
     }
 
     /** Whether all releases have the outcome of these runs. Otherwise {@code runs.release()} names the only release. */
@@ -88,9 +100,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * Describes each model limit that hides this fact in one of these cases. A {@link ModelLimit} is a known difference
-     * between the model and Linux. If a run reaches a state in which the difference matters, the facts that it affects
-     * are <em>hidden</em>: the outcome gives their values as unknown.
+     * Says why the table shows a fact, such as {@code tag}, as unknown in these cases. Each reason is a
+     * {@link ModelLimit}: a known difference between the model and Linux that a run has met.
      */
     @Override
     public List<String> modelLimitsHiding(String fact, List<Litmus.Case> cases) {
@@ -103,7 +114,7 @@ public final class DesignColumn implements Column {
         return descriptions;
     }
 
-    /** The model limits that hide at least one fact in some case of the test. */
+    /** The model limits that make at least one fact unknown in some case of the test. */
     public Set<ModelLimit> limitsHidingFacts() {
         return results.factsHiddenByLimits(test().cases()).keySet();
     }
@@ -128,8 +139,7 @@ public final class DesignColumn implements Column {
             return "";
         }
         return results.resultOf(testCase).outcomes().entrySet().stream()
-                .filter(entry ->
-                        testCase.anyChoice().renumberedAsInFile(entry.getKey()).equals(outcome))
+                .filter(entry -> asInTable(testCase, entry.getKey()).equals(outcome))
                 .map(Map.Entry::getValue)
                 .min(Comparator.comparingInt(runs -> runs.witness().ops().size()))
                 .map(DesignColumn::describeSteps)

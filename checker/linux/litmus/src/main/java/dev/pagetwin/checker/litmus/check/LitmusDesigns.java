@@ -43,7 +43,7 @@ public final class LitmusDesigns {
      * What the designs add to a comparison of kernels.
      *
      * @param columns the test results, each with the heading of its design's column
-     * @param run the same results in the form that reports need, followed by those that name the designs' untested code
+     * @param run all that a report needs: these results, a result for each design with untested code, and notes
      */
     public record AddedColumns(List<ColumnResult> columns, RunResult run) {
         /** No design has run. */
@@ -53,8 +53,14 @@ public final class LitmusDesigns {
     /** How many designs are named in the sentence that says what was tested. */
     private static final int MAX_DESIGNS_NAMED = 3;
 
+    /** The verdict comes first among the results of one test on one design. */
+    private static final int VERDICT_INDEX = 0;
+
+    /** For a test that has run on no real kernel. */
+    private static final Predicate<Litmus.Case> NO_KERNEL_CONTRADICTS_MODEL = testCase -> false;
+
     private final List<DesignUnderTest> designs;
-    private final DesignJudge judge;
+    private final DesignJudge designJudge;
     private final RunContext context;
 
     /** Remarks for the last line of the output, such as that some cases were skipped. */
@@ -72,7 +78,7 @@ public final class LitmusDesigns {
 
     public LitmusDesigns(List<DesignUnderTest> designs, FailureWriter writer, RunContext context) {
         this.designs = designs;
-        this.judge = new DesignJudge(writer, context);
+        this.designJudge = new DesignJudge(writer, context);
         this.context = context;
     }
 
@@ -93,7 +99,9 @@ public final class LitmusDesigns {
                 results.addAll(runOnSeveralDesigns(test));
             }
         }
-        results.addAll(countUntestedCode());
+        List<TestResult> untestedCode = resultsForUntestedCode();
+        results.addAll(untestedCode);
+        countedVerdicts.addAll(untestedCode);
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.describeCounts(countedVerdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(DesignUnderTest::design).toList();
@@ -109,34 +117,31 @@ public final class LitmusDesigns {
      * @param tables the table of each test, by the test's name
      */
     public AddedColumns runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
-        List<ColumnResult> columns = new ArrayList<>();
+        List<ColumnResult> columnResults = new ArrayList<>();
         for (Litmus test : tests) {
             JointTable table = tables.computeIfAbsent(test.name(), name -> new JointTable());
-            columns.addAll(runIntoTable(test, table));
+            columnResults.addAll(runIntoTable(test, table));
         }
         List<TestResult> results = new ArrayList<>();
-        columns.forEach(column -> results.add(column.forReports()));
+        columnResults.forEach(result -> results.add(result.forReports()));
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
-        results.addAll(countUntestedCode());
+        results.addAll(resultsForUntestedCode());
         List<String> notes = new ArrayList<>();
         // Each design can add notes on what the tests have checked in it. It adds none after a failure.
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
-        return new AddedColumns(
-                columns, new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null));
+        RunResult run = new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null);
+        return new AddedColumns(columnResults, run);
     }
 
     /** Runs a test on the only design. The first result is the test's verdict, and carries the table. */
     private List<TestResult> runOnSingleDesign(Litmus test) {
         DesignUnderTest subject = designs.get(0);
         DesignColumn column = runColumn(test, subject);
-        // No real kernel has run, so no kernel can contradict the model.
-        Predicate<Litmus.Case> kernelContradictsModel = testCase -> false;
         List<String> detail = new DesignNotes(column).withQuestionAndTable();
-        DesignJudge.Judgement judgement = judge.judge(subject, column, kernelContradictsModel, detail);
-        count(judgement);
-        List<TestResult> results = judgement.results();
+        List<TestResult> results = judgeAndCount(subject, column, NO_KERNEL_CONTRADICTS_MODEL, detail);
         if (hasCasesToShow(column)) {
-            results.set(0, results.get(0).withOutcomes(column.table().forReports()));
+            TestResult verdict = results.get(VERDICT_INDEX);
+            results.set(VERDICT_INDEX, verdict.withOutcomes(column.table().forReports()));
         }
         return results;
     }
@@ -149,41 +154,40 @@ public final class LitmusDesigns {
         if (!table.isEmpty()) {
             results.add(LitmusVerdicts.judge(new JointOutcomes(table, columnResults)));
         }
-        columnResults.forEach(column -> results.add(column.forReports()));
+        columnResults.forEach(result -> results.add(result.forReports()));
         return results;
     }
 
     /** Runs a test on each design, adds their columns to the table, and returns their results. */
     private List<ColumnResult> runIntoTable(Litmus test, JointTable table) {
+        // The reference design, pagetwin's own implementation, shows what the model allows.
+        DesignColumn referenceColumn = null;
         boolean hasRealKernels = !table.isEmpty();
-        DesignColumn reference = hasRealKernels ? compareKernelsWithModel(test, table) : null;
+        if (hasRealKernels) {
+            referenceColumn =
+                    DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
+            // A gap is an outcome that a real kernel has shown, but that the model does not allow.
+            table.markGaps(DesignColumn.PAGE_SIZE, referenceColumn::allowedOutcomes);
+        }
+        Predicate<Litmus.Case> kernelContradictsModel = table::hasGap;
+
         List<ColumnResult> results = new ArrayList<>();
         for (DesignUnderTest subject : designs) {
-            // If the user has asked for the reference design, reuse the column that was just computed.
-            DesignColumn column =
-                    reference != null && subject.design == Designs.reference() ? reference : runColumn(test, subject);
+            DesignColumn column;
+            if (referenceColumn != null && subject.design == Designs.reference()) {
+                column = referenceColumn; // no need to run it again
+            } else {
+                column = runColumn(test, subject);
+            }
             if (hasCasesToShow(column)) {
                 table.add(subject.heading, column.table());
             }
-            DesignJudge.Judgement judgement =
-                    judge.judge(subject, column, table::hasGap, new DesignNotes(column).lines());
-            count(judgement);
-            judgement.results().forEach(result -> results.add(new ColumnResult(subject.heading, result)));
+            List<String> detail = new DesignNotes(column).lines();
+            for (TestResult result : judgeAndCount(subject, column, kernelContradictsModel, detail)) {
+                results.add(new ColumnResult(subject.heading, result));
+            }
         }
         return results;
-    }
-
-    /**
-     * Marks the table's <em>gaps</em>: the outcomes that a real kernel has shown, but the model does not allow. To
-     * learn what the model allows, this runs the reference design, which is pagetwin's own implementation.
-     *
-     * @return the column of the reference design
-     */
-    private DesignColumn compareKernelsWithModel(Litmus test, JointTable table) {
-        DesignColumn reference =
-                DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
-        table.markGaps(DesignColumn.PAGE_SIZE, reference::allowedOutcomes);
-        return reference;
     }
 
     private DesignColumn runColumn(Litmus test, DesignUnderTest subject) {
@@ -194,17 +198,22 @@ public final class LitmusDesigns {
         return !column.table().test().cases().isEmpty();
     }
 
-    /** Counts a test's verdict and caveats for the last line of the output. */
-    private void count(DesignJudge.Judgement judgement) {
+    /** Returns the results of one test on one design. Keeps the verdict and caveats for the last line of the output. */
+    private List<TestResult> judgeAndCount(
+            DesignUnderTest subject,
+            DesignColumn column,
+            Predicate<Litmus.Case> kernelContradictsModel,
+            List<String> detail) {
+        DesignJudge.Judgement judgement = designJudge.judge(subject, column, kernelContradictsModel, detail);
         countedVerdicts.add(judgement.verdict());
         caveats.addAll(judgement.caveats());
+        return judgement.results();
     }
 
-    /** Returns a result for each design that has code which no test has executed, and counts these results. */
-    private List<TestResult> countUntestedCode() {
-        List<TestResult> untestedCode = new ArrayList<>();
-        designs.forEach(subject -> untestedCode.addAll(DesignCoverage.gapResults(subject.design)));
-        countedVerdicts.addAll(untestedCode);
-        return untestedCode;
+    /** A result for each design that has code which no test has executed. */
+    private List<TestResult> resultsForUntestedCode() {
+        List<TestResult> results = new ArrayList<>();
+        designs.forEach(subject -> results.addAll(DesignCoverage.gapResults(subject.design)));
+        return results;
     }
 }

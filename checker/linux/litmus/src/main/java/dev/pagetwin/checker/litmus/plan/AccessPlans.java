@@ -3,7 +3,7 @@ package dev.pagetwin.checker.litmus.plan;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEachIn;
 import static dev.pagetwin.checker.litmus.plan.Plans.report;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOp;
 import static dev.pagetwin.checker.litmus.plan.Plans.runOpIfPossible;
@@ -64,7 +64,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** Reports the data and the tag of these granules in each page. A granule is the 16 bytes that share a tag. */
     Plan read(List<Integer> granules) {
-        return range.forEachPage(va -> forEach(m -> granules, granule -> readGranule(va, granule)));
+        return range.forEachPage(va -> forEachIn(granules, granule -> readGranule(va, granule)));
     }
 
     /** A load of data, and then of the tag with the instruction {@code ldg}. Each of the two may fault. */
@@ -160,7 +160,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
 
     /** A write by the kernel, through {@code get_user_pages}. */
     Plan kernelStore() {
-        // If the write cannot run yet, wait for another task.
+        // The write needs the folio lock, so it waits while another task holds that.
         Plan write = firstThatCanRun(runOp(new GupWrite(range.mm(), range.va(), dataWritten(range.va()))), WAIT);
         return writeFaults(range.va()).thenAccess(sequence(REPORT_NO_SIGNAL, write), this::reportSignal);
     }
@@ -222,7 +222,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return report(Remark.Kind.SIGNAL, KERNEL_ACCESSES.contains(call.type()) ? "error" : signalName);
     }
 
-    /** The handler for a refused read. It reports the signal, and a dash in place of the data or tag. */
+    /** The handler for a refused read. It reports the signal, and that no data or tag was read. */
     private Function<String, Plan> reportSignalWithoutValue(Remark.Kind kind) {
         return signalName -> sequence(reportSignal(signalName), report(kind, Remark.NOTHING));
     }

@@ -80,8 +80,12 @@ final class AdvicePlans {
     static Plan cold(PageRange range) {
         return sequence(
                 splitFoliosPartlyInRange(range),
-                // Clear the access flag of each PTE, without a concurrent store to the page.
-                range.forEachPage(va -> runOpIfPossible(new Age.Cold(range.mm(), va, /* races= */ false))));
+                range.forEachPage(va -> clearAccessFlag(range.mm(), va)));
+    }
+
+    private static Plan clearAccessFlag(MmId mm, Va va) {
+        boolean anotherCpuStoresMeanwhile = false;
+        return runOpIfPossible(new Age.Cold(mm, va, anotherCpuStoresMeanwhile));
     }
 
     /** {@code MADV_FREE}. A folio that lies wholly in the range is marked in one batch, and other pages singly. */
@@ -129,8 +133,11 @@ final class AdvicePlans {
      */
     private static boolean isLazyFreedOnlyByLinux(Machine m, PageRange range, Pfn head) {
         Folio folio = m.folio(head);
-        boolean linuxSkipsSharingCheck = !folio.lazyFree() && !folio.dirty() && !folio.cached();
-        if (!linuxSkipsSharingCheck) {
+        if (folio.lazyFree()) {
+            return false; // marked already, so the advice makes no difference
+        }
+        boolean linuxChecksSharing = folio.dirty() || folio.cached();
+        if (linuxChecksSharing) {
             return false;
         }
         boolean modelRefuses = !LazyFree.sparesOtherProcesses(m, range.mm(), head);
@@ -141,12 +148,12 @@ final class AdvicePlans {
     private static Plan splitFoliosPartlyInRange(PageRange range) {
         return range.forEachFolio(folio -> withState(m -> {
             Plan split = MigrationPlans.split(folio, /* order= */ 0);
-            Plan usuallyKeep = usuallyNot(split);
-            Plan usuallySplit = usually(split);
             if (range.mapsWholeFolio(m, folio)) {
-                return usuallyKeep;
+                return usuallyNot(split);
             }
-            return Rmap.of(m, folio).chooseBySharing(usuallyKeep, usuallySplit);
+            Plan ifShared = usuallyNot(split);
+            Plan ifExclusive = usually(split);
+            return Rmap.of(m, folio).chooseBySharing(ifShared, ifExclusive);
         }));
     }
 
@@ -158,7 +165,6 @@ final class AdvicePlans {
      */
     static Plan adviseHugePages(PageRange range) {
         return range.forEachPage(va -> withState(m -> {
-            // The start of the PMD mapping that contains va, or null if va is not PMD-mapped.
             Va pmdStart = m.mm(range.mm()).leafOf(va);
             if (pmdStart == null) {
                 return DO_NOTHING;

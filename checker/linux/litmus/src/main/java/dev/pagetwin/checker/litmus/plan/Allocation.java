@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the model.
  */
 public final class Allocation {
-    /** An operation gets this in place of a frame if its allocation fails. */
+    /** The frame that an operation gets if its allocation fails. The specification's operations take null for that. */
     static final @Nullable Pfn FAILED = null;
 
     /**
@@ -70,7 +70,7 @@ public final class Allocation {
             int blocks = m.bounds().pages() >> order;
             for (int i = 0; i < blocks; i++) {
                 Pfn page = Pfn.of(searchOrder.blockToTry(blocks, i) << order);
-                if (m.free(page) && isWanted.test(m, page) && isSuitable(operation.apply(page), m)) {
+                if (m.free(page) && isWanted.test(m, page) && !needsAnotherCandidate(operation.apply(page), m)) {
                     return runOp(operation.apply(page));
                 }
             }
@@ -90,8 +90,8 @@ public final class Allocation {
     static Plan withFolioForSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
         SearchOrder downwards = (blocks, attempt) -> {
             int highestOnNode0 = (blocks + 1) / 2 - 1;
-            int start = highestOnNode0 - (slot.index() >> order);
-            return Math.floorMod(start - attempt, blocks);
+            int startForSlot = highestOnNode0 - (slot.index() >> order);
+            return Math.floorMod(startForSlot - attempt, blocks); // below block 0, go on from the highest block
         };
         return search(order, downwards, (m, page) -> nodeOf(m, page) == 0, operation);
     }
@@ -151,7 +151,7 @@ public final class Allocation {
             int folioSlots = 1 << order;
             for (int tried = 0; tried + folioSlots <= slots; tried += folioSlots) {
                 SlotId slot = SlotId.of((firstToTry + tried) % slots);
-                if (m.slot(slot).state() == SlotState.FREE && isSuitable(operation.apply(slot), m)) {
+                if (m.slot(slot).state() == SlotState.FREE && !needsAnotherCandidate(operation.apply(slot), m)) {
                     return runOp(operation.apply(slot));
                 }
             }
@@ -159,13 +159,10 @@ public final class Allocation {
         });
     }
 
-    /**
-     * Whether the search should stop at the candidate in {@code op}. It also stops if the operation is rejected for a
-     * reason that another candidate would not cure.
-     */
-    private static boolean isSuitable(Op op, Machine m) {
+    /** Whether the operation is rejected because of its frame or slot, so that another might succeed. */
+    private static boolean needsAnotherCandidate(Op op, Machine m) {
         Rejection rejection = op.guard(m);
-        return rejection == null || !TRY_NEXT_CANDIDATE.contains(rejection);
+        return rejection != null && TRY_NEXT_CANDIDATE.contains(rejection);
     }
 
     /** Whether the swap device has only one slot, so that a single page fills it. */

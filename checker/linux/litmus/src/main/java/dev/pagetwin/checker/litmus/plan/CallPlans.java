@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code unsupported(feature)}, and the test is skipped.
  *
  * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
- * of the model.
+ * of the model. {@code call.has(arg)} means that the argument differs from its default.
  *
  * @param sizes the folio sizes that are enabled
  * @param shownGranules the granules (16-byte units of a page) whose data and tags the call {@code read} reports
@@ -107,11 +107,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         return plan instanceof Plans.Unsupported missing ? missing.feature() : null;
     }
 
-    /**
-     * Checks that the model supports the call's arguments, and then finds its plan. {@link #accessPlan},
-     * {@link #mappingPlan} and {@link #pagingPlan} are tried in turn: each passes the calls that it does not know to
-     * the next.
-     */
+    /** Checks that the model supports the call's arguments, and then finds its plan. */
     private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
             boolean differsFromDefault = call.has(arg);
@@ -134,7 +130,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         return accessPlan(call, range, new AccessPlans(call, range, sizes));
     }
 
-    /** The plans of the calls that read, write or pin memory. */
+    /** The plans of the calls that read, write or pin memory. Other calls go on to {@link #mappingPlan}. */
     private Plan accessPlan(Call call, PageRange range, AccessPlans accesses) {
         return switch (call.type()) {
             case READ -> accesses.read(shownGranules);
@@ -156,17 +152,14 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         };
     }
 
-    /** The plans of the calls that change VMAs, processes or the file. */
+    /** The plans of the calls that change VMAs, processes or the file. Other calls go on to {@link #pagingPlan}. */
     private Plan mappingPlan(Call call, PageRange range, PopulatePlans populating) {
         MmId mm = range.mm();
         return switch (call.type()) {
             case MMAP -> sequence(VmaPlans.mmap(call, range), populating.populateIfAsked(/* onFailure= */ DO_NOTHING));
             case MUNMAP -> VmaPlans.munmap(range);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
-            // Change the protection up to the first hole, and then fault in the mlocked pages that became writable.
-            case MPROTECT ->
-                populating.mprotectThenPopulateLocked(range.forPagesBeforeFirstHole(
-                        part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE))));
+            case MPROTECT -> mprotect(call, range, populating);
             // KSM finds a merged page by its address. So if the range moves, Linux first unmerges its pages.
             case MREMAP ->
                 sequence(
@@ -200,6 +193,13 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         };
     }
 
+    /** Changes the protection up to the first hole, and then faults in the mlocked pages that became writable. */
+    private static Plan mprotect(Call call, PageRange range, PopulatePlans populating) {
+        Plan changeProtection = range.forPagesBeforeFirstHole(
+                part -> VmaPlans.mprotect(part, VmaPlans.requestedProt(call), call.has(Arg.MTE)));
+        return populating.mprotectThenPopulateLocked(changeProtection);
+    }
+
     /** The plans of the calls that populate, reclaim, migrate or merge pages. */
     private Plan pagingPlan(Call call, PageRange range, PopulatePlans populating) {
         return switch (call.type()) {
@@ -212,9 +212,11 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case WILLNEED -> range.adviseMappedParts(NEVER_REFUSED, AdvicePlans::willneed);
             case RECLAIM -> CgroupReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
             case SWAPOFF -> SwapoffPlans.swapoff();
-            // Arg.MOVE differs from its default only for move=exclusive, which is MPOL_MF_MOVE.
-            case MIGRATE ->
-                new MovePagesPlans(range, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE)).movePages();
+            case MIGRATE -> {
+                // Only move=exclusive, which is MPOL_MF_MOVE, differs from the argument's default.
+                boolean onlyExclusive = call.has(Arg.MOVE);
+                yield new MovePagesPlans(range, call.get(Arg.NODE), onlyExclusive).movePages();
+            }
             case SOFT_OFFLINE -> populating.softOffline();
             case SPLIT -> AdvicePlans.split(range, call.get(Arg.ORDER));
             case COLLAPSE -> CollapsePlans.collapse(range, sizes);

@@ -7,7 +7,9 @@ import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.recordModelLimit;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.unsupported;
+import static dev.pagetwin.checker.litmus.plan.Plans.usually;
 import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
+import static dev.pagetwin.checker.litmus.plan.Plans.usuallyNot;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
 import static dev.pagetwin.checker.litmus.plan.Plans.withState;
 
@@ -29,25 +31,22 @@ import java.util.function.Predicate;
  * some folios of the test. The order of the LRU lists decides which folios it misses. The model has no LRU lists, so
  * the plan explores each possibility.
  *
- * <p>The combinators come from {@link Plans}. {@code either} explores all its alternatives. {@code usuallyIf} gives
- * Linux's normal choice, where a kernel would also be free to choose otherwise. {@code m} is always the state of the
- * model.
+ * <p>The combinators come from {@link Plans}. {@code either} explores all its alternatives. {@code usually},
+ * {@code usuallyNot} and {@code usuallyIf} give Linux's normal choice, where a kernel would also be free to choose
+ * otherwise. {@code m} is always the state of the model.
  */
 final class CgroupReclaimPlans {
     /** The most pages that the executor itself has in the cgroup. */
     private static final int EXECUTOR_PAGES = 32;
 
-    /**
-     * Replaces {@link #EXECUTOR_PAGES} if the test enables not only one size of large folio, but all smaller sizes too.
-     * The executor's own faults then allocate large folios, so it has more pages.
-     */
+    /** The most pages of the executor if the test enables several folio sizes, which its own faults then use too. */
     private static final int EXECUTOR_PAGES_WITH_LARGE_FOLIOS = 160;
 
     /** The time that reclaim needs to visit every page of a litmus test, and to finish its I/O. */
     private static final int MICROSECONDS_FOR_ALL_PAGES = 10_000;
 
     /** The most folios for which the plan explores both reclaiming and missing them. Each folio doubles the runs. */
-    private static final int MAX_MISSABLE_FOLIOS = 3;
+    private static final int MAX_FOLIOS_TO_MISS = 3;
 
     private CgroupReclaimPlans() {}
 
@@ -65,30 +64,29 @@ final class CgroupReclaimPlans {
             boolean asksForTooFewPages = requestedPages < testPages;
             boolean mayEndEarly =
                     requestedPages < testPages + executorPages || microseconds < MICROSECONDS_FOR_ALL_PAGES;
-            return reclaimInThreePasses(m, asksForTooFewPages, mayEndEarly);
+            List<Pfn> foliosToMiss = mayEndEarly ? mappedFolios(m) : List.of();
+            boolean areTooManyToExplore = foliosToMiss.size() > MAX_FOLIOS_TO_MISS;
+            Plan pass = passOverAllFolios(/* mayBeMissed= */ areTooManyToExplore ? List.of() : foliosToMiss);
+
+            // Linux stops once it has enough, and the model cannot tell which pages it has taken by then.
+            Plan giveUp = unsupported("the order of the LRU lists, for a reclaim of only some pages");
+            Plan giveUpIfTooFewPages = asksForTooFewPages ? usually(giveUp) : usuallyNot(giveUp);
+            // A model limit means that Linux may differ, so the affected values are reported as unknown.
+            Plan noteUnexploredMisses = areTooManyToExplore ? recordModelLimit(PlanLimit.SHORT_RECLAIM) : DO_NOTHING;
+            return sequence(giveUpIfTooFewPages, noteUnexploredMisses, splitAndReclaim(pass, mayEndEarly));
         });
     }
 
     /**
-     * A folio may need three visits: the first ends its lazyfree state, the second writes it, and the third frees it.
-     *
-     * @param start the state in which the call begins
-     * @param asksForTooFewPages whether the request is too small for all pages of the test. The model then gives up
+     * Splits the partly mapped folios, and makes three passes over all folios. A folio may need all three: the first
+     * ends its lazyfree state, the second writes it, and the third frees it.
      */
-    private static Plan reclaimInThreePasses(Machine start, boolean asksForTooFewPages, boolean mayEndEarly) {
-        List<Pfn> missable = mayEndEarly ? mappedFolios(start) : List.of();
-        // With too many missable folios, the plan misses none. It then records a "model limit", which means that Linux
-        // may differ, and that the affected values are reported as unknown.
-        boolean hasTooManyMissable = missable.size() > MAX_MISSABLE_FOLIOS;
-        Plan pass = passOverAllFolios(hasTooManyMissable ? List.of() : missable);
-        Plan giveUp = unsupported("the order of the LRU lists, for a reclaim of only some pages");
+    private static Plan splitAndReclaim(Plan pass, boolean mayEndEarly) {
         return sequence(
-                usuallyIf(m -> asksForTooFewPages, giveUp),
-                hasTooManyMissable ? recordModelLimit(PlanLimit.SHORT_RECLAIM) : DO_NOTHING,
-                forEachFolio(folio -> splitIfPartlyMapped(folio, mayEndEarly)),
+                forEachFolio(folio -> splitIfPartlyMapped(folio, /* shrinkerMayComeTooLate= */ mayEndEarly)),
                 ifPossible(letFoliosCompeteForSingleSlot()),
                 pass,
-                forEachFolio(CgroupReclaimPlans::splitIfPartlyDiscarded),
+                forEachFolio(CgroupReclaimPlans::splitIfLeftPartlyMapped),
                 pass,
                 pass);
     }
@@ -121,13 +119,12 @@ final class CgroupReclaimPlans {
         });
     }
 
-    /** Makes one visit to each folio that is not mlocked. The {@code missable} folios may also be missed. */
-    private static Plan passOverAllFolios(List<Pfn> missable) {
+    /** Makes one visit to each folio that is not mlocked. */
+    private static Plan passOverAllFolios(List<Pfn> mayBeMissed) {
         return forEachFolio(folio -> {
             Plan visit = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), ReclaimPlans.reclaim(folio));
-            Predicate<Machine> mayBeMissed = m -> missable.contains(folio) || isMappedShmemWhileSwapIsFull(m, folio);
-            Plan visitOrMiss = either(visit, DO_NOTHING);
-            return when(mayBeMissed, visitOrMiss, /* otherwise= */ visit);
+            Predicate<Machine> isOptional = m -> mayBeMissed.contains(folio) || isMappedShmemWhileSwapIsFull(m, folio);
+            return when(isOptional, either(visit, DO_NOTHING), /* otherwise= */ visit);
         });
     }
 
@@ -141,33 +138,30 @@ final class CgroupReclaimPlans {
     }
 
     /**
-     * Splits a lazyfree folio that is left partly mapped after the first pass. This happens if a part of the folio is
-     * in a locked VMA, so that the pass has discarded only the rest. The deferred split shrinker may or may not reach
-     * the folio before the call ends.
+     * Splits a folio that is partly mapped after the first pass, and is not in the swap cache. For example, a part of a
+     * lazyfree folio is in a locked VMA, so that the pass has discarded only the rest.
      */
-    private static Plan splitIfPartlyDiscarded(Pfn folio) {
+    private static Plan splitIfLeftPartlyMapped(Pfn folio) {
         return when(
-                // The folio is still allocated, and the first pass has not moved it to the swap cache.
                 m -> !m.free(folio) && !m.folio(folio).cached(),
-                splitIfPartlyMapped(folio, /* mayEndEarly= */ true));
+                splitIfPartlyMapped(folio, /* shrinkerMayComeTooLate= */ true));
     }
 
     /**
-     * Splits a partly mapped folio, as the deferred split shrinker does. In three situations the folio may also stay
-     * whole:
+     * Splits a partly mapped folio, as the deferred split shrinker does.
      *
-     * <ul>
-     *   <li>The call ends early.
-     *   <li>The folio is in the swap cache, so Linux may not have queued it for the shrinker.
-     *   <li>The folio is lazyfree, so reclaim may reach it before the shrinker does.
-     * </ul>
+     * @param shrinkerMayComeTooLate whether the call may end before the shrinker reaches the folio
      */
-    private static Plan splitIfPartlyMapped(Pfn folio, boolean mayEndEarly) {
-        Predicate<Machine> isPartlyMapped = m -> Rmap.of(m, folio).isPartlyMapped(m);
-        Predicate<Machine> mayStayWhole =
-                m -> mayEndEarly || m.folio(folio).cached() || m.folio(folio).lazyFree();
-        Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, /* order= */ 0));
-        Plan splitOrStayWhole = either(split, DO_NOTHING);
-        return when(isPartlyMapped.and(mayStayWhole), splitOrStayWhole, /* otherwise= */ split);
+    private static Plan splitIfPartlyMapped(Pfn folio, boolean shrinkerMayComeTooLate) {
+        return withState(m -> {
+            Plan split = MigrationPlans.split(folio, /* order= */ 0);
+            if (!Rmap.of(m, folio).isPartlyMapped(m)) {
+                return usuallyNot(split);
+            }
+            boolean mayStayWhole = shrinkerMayComeTooLate
+                    || m.folio(folio).cached() // Linux may not have queued it for the shrinker
+                    || m.folio(folio).lazyFree(); // reclaim may reach it before the shrinker does
+            return mayStayWhole ? either(usually(split), DO_NOTHING) : usually(split);
+        });
     }
 }

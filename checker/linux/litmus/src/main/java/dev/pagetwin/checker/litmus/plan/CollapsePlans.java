@@ -2,7 +2,7 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
-import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEachIn;
 import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
@@ -46,14 +46,18 @@ final class CollapsePlans {
     static Plan collapse(PageRange range, FolioSizes sizes) {
         // If the test has not enabled PMD-sized folios, use the PMD order of a machine with 4K pages.
         int pmdOrder = sizes.hasPmdSize() ? sizes.largestOrder() : Bounds.MAX_ORDER;
-        int end = range.va().index() + range.len();
-        // The start of each aligned PMD-sized range that lies wholly within the call's range.
         List<Va> pmdStarts = range.pages().stream()
-                .filter(va -> Bounds.aligned(va.index(), pmdOrder, end))
+                .filter(va -> startsWholePmdIn(range, va, pmdOrder))
                 .toList();
         return sequence(
                 report(Remark.Kind.RESULT, Remark.UNKNOWN),
-                forEach(m -> pmdStarts, va -> usually(collapseOnePmd(range.mm(), va, pmdOrder, sizes))));
+                forEachIn(pmdStarts, va -> usually(collapseOnePmd(range.mm(), va, pmdOrder, sizes))));
+    }
+
+    /** Whether the address is aligned to a PMD's size, and that PMD ends within the range. */
+    private static boolean startsWholePmdIn(PageRange range, Va va, int pmdOrder) {
+        int rangeEnd = range.va().index() + range.len();
+        return Bounds.aligned(va.index(), pmdOrder, rangeEnd);
     }
 
     /**
@@ -64,8 +68,8 @@ final class CollapsePlans {
     private static Plan collapseOnePmd(MmId mm, Va start, int order, FolioSizes sizes) {
         List<Va> pages = new PageRange(mm, start, 1 << order).pages();
         return withState(m -> {
-            boolean isShmem = m.offset(mm, start) != null;
-            if (isShmem) {
+            boolean mapsShmemFile = m.offset(mm, start) != null; // anonymous memory has no file offset
+            if (mapsShmemFile) {
                 return unsupported("large shmem folios");
             }
             List<Plan> alternatives = new ArrayList<>();
@@ -114,7 +118,7 @@ final class CollapsePlans {
 
     /** Takes a read fault on each of the pages that is in swap. */
     private static Plan faultInSwappedPages(MmId mm, List<Va> pages, FolioSizes sizes) {
-        return forEach(m -> pages, va -> faultInIfSwapped(mm, va, sizes));
+        return forEachIn(pages, va -> faultInIfSwapped(mm, va, sizes));
     }
 
     private static Plan faultInIfSwapped(MmId mm, Va va, FolioSizes sizes) {
@@ -143,10 +147,10 @@ final class CollapsePlans {
         Plan allocate =
                 Allocation.withFreeFolio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
         Plan failToAllocate = runOp(new Collapse(mm, start, order, Allocation.FAILED, /* busy= */ false));
+        Plan allocateOrFail = orInjectedFailure(ifPossible(allocate), failToAllocate);
         // Linux maps the new folio with a PMD, but the model maps it with PTEs. Record that known difference.
         Plan install = sequence(runOp(new Collapse.Install(mm)), recordModelLimit(PlanLimit.COLLAPSE_TO_PMD));
-        // Each of the three steps is skipped if it cannot run, for example after the allocation has failed.
-        Plan allocateOrFail = orInjectedFailure(ifPossible(allocate), failToAllocate);
+        // If the allocation has failed, the other two steps cannot run, and are skipped.
         return sequence(allocateOrFail, runOpIfPossible(new Collapse.Copy(mm)), ifPossible(install));
     }
 }

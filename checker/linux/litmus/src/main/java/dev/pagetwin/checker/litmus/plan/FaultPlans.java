@@ -6,6 +6,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEachIn;
 import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.onLinux612Or73;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
@@ -67,14 +68,17 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     /** The default of {@code fault_around_bytes} is 16 pages. */
     private static final int FAULT_AROUND_ORDER = 4;
 
+    /** Tells the test that the access has faulted. The remark has no value. */
+    private static final Plan REPORT_FAULT = report(Remark.Kind.FAULT, "");
+
     /**
-     * Takes faults until the PTE permits the access, and then runs {@code access} at once.
+     * Takes faults until the PTE permits the access, and then runs {@code access} at once. Callers read as "the faults,
+     * then the access": {@code faults.thenAccess(load, onSignal)}.
      *
      * @param onSignal gives the plan for a refused access, from the name of the signal
      */
     Plan thenAccess(Plan access, Function<String, Plan> onSignal) {
-        Plan reportFault = when(m -> !ptePermits(m), report(Remark.Kind.FAULT, ""));
-        return sequence(reportFault, faultUntilPermitted(access, onSignal));
+        return sequence(when(m -> !ptePermits(m), REPORT_FAULT), faultUntilPermitted(access, onSignal));
     }
 
     /** The loop of {@link #thenAccess}: handles one fault, and then starts over. */
@@ -92,14 +96,20 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
             }
             Plan retryAccess = faultUntilPermitted(access, onSignal);
             Pte.Present pte = m.mm(mm).present(va);
-            // Some machines allocate the memory for a page's tags (its "tag storage") on demand. Such a page has an
-            // inaccessible PTE (pte.waits()) until a fault has allocated that memory. If the fault fails, the access
-            // gets SIGBUS.
-            if (pte != null && pte.waits()) {
-                return new StoragePlans(mm, va, pte.page()).fault(retryAccess, onSignal.apply("SIGBUS"));
+            if (pte != null && lacksTagStorage(pte)) {
+                Plan ifFaultFails = onSignal.apply("SIGBUS");
+                return new StoragePlans(mm, va, pte.page()).fault(retryAccess, ifFaultFails);
             }
             return sequence(handleFault(m, vma), retryAccess);
         });
+    }
+
+    /**
+     * Some machines allocate the memory for a page's tags (its "tag storage") on demand. Until a fault has done so, the
+     * page's PTE is inaccessible.
+     */
+    private static boolean lacksTagStorage(Pte.Present pte) {
+        return pte.waits();
     }
 
     private boolean ptePermits(Machine m) {
@@ -116,20 +126,26 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     /** Chooses the handler by the kind of PTE, as {@code handle_pte_fault} does. */
     private Plan handleFault(Machine m, Vma vma) {
         Pte pte = m.mm(mm).ptes().get(va);
-        Offset offset = vma.offset();
+        if (pte == null) {
+            return faultOnEmptyPte(vma);
+        }
         if (pte instanceof Pte.Migration) {
             return WAIT;
-        } else if (pte instanceof Pte.Swap) {
+        }
+        if (pte instanceof Pte.Swap) {
             return new SwapInPlans(mm, va, write, sizes, afterFailedAllocation).anonymousFault();
-        } else if (pte instanceof Pte.Zero) {
-            // A write to the zero page gets a new page.
+        }
+        // The PTE is present, so this is a write to a read-only page.
+        if (pte instanceof Pte.Zero) {
             return Allocation.withFreePage(page -> new ZeroPage.Cow(mm, va, page), afterFailedAllocation);
-        } else if (pte != null) {
-            // The PTE is present, so this is a write to a read-only page.
-            return copyOnWrite(m);
-        } else if (offset != null) {
-            // There is no PTE, and the VMA maps the shmem file.
-            return faultOnShmem(offset, vma);
+        }
+        return copyOnWrite(m);
+    }
+
+    private Plan faultOnEmptyPte(Vma vma) {
+        Offset shmemOffset = vma.offset();
+        if (shmemOffset != null) {
+            return faultOnShmem(shmemOffset, vma);
         }
         return write ? writeToEmptyPte() : readOfEmptyPte();
     }
@@ -152,9 +168,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         if (!m.bounds().inRange(first, pmdPages)) {
             return false;
         }
-        for (Va page : new PageRange(mm, first, pmdPages).pages()) {
-            if (!Objects.equals(vma, m.mm(mm).vmas().get(page))
-                    || m.mm(mm).ptes().has(page)) {
+        for (Va address : new PageRange(mm, first, pmdPages).pages()) {
+            if (!Objects.equals(vma, m.mm(mm).vmas().get(address))
+                    || m.mm(mm).ptes().has(address)) {
                 return false;
             }
         }
@@ -162,38 +178,45 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     }
 
     /**
-     * A write to empty anonymous memory allocates a THP, a large folio or a small page, in that order of preference.
+     * A write to empty anonymous memory allocates a THP, a large folio or a small page, in that order of preference. A
+     * size is passed over if it is disabled or does not fit here.
      */
     private Plan writeToEmptyPte() {
         Plan small = Allocation.withFreePage(page -> new Fault(mm, va, /* write= */ true, page), afterFailedAllocation);
-        Plan large = sizes.largestOrderThatCanRun(order -> faultInLargeFolio(order, /* fallback= */ ifPossible(small)));
-        Plan thp = faultInThp(/* fallback= */ firstThatCanRun(large, small, DO_NOTHING));
-        return prefer(sizes.hasPmdSize() ? thp : CANNOT_RUN, large, small);
+        Plan large = faultInLargeFolio(small);
+        Plan thp = faultInThp(large, small);
+        return prefer(thp, large, small);
     }
 
-    /** Maps a new large folio with PTEs. If the test makes its allocation fail, {@code fallback} follows. */
-    private Plan faultInLargeFolio(int order, Plan fallback) {
-        Va start = FolioSizes.alignDown(va, order);
-        Plan allocate = Allocation.withFreeFolio(order, page -> new Large.Fault(mm, start, order, page));
-        Plan failToAllocate = runOp(new Large.Fault(mm, start, order, Allocation.FAILED));
-        return orInjectedFailure(allocate, sequence(failToAllocate, fallback));
-    }
-
-    /** Maps a new THP with a PMD. If the test makes its allocation fail, {@code fallback} follows. */
-    private Plan faultInThp(Plan fallback) {
+    /** Maps a new THP with a PMD. If the test makes its allocation fail, the smaller sizes are tried. */
+    private Plan faultInThp(Plan large, Plan small) {
+        if (!sizes.hasPmdSize()) {
+            return CANNOT_RUN;
+        }
         Va start = FolioSizes.alignDown(va, sizes.largestOrder());
         Plan allocate = Allocation.withFreeFolio(sizes.largestOrder(), page -> new Pmd.Fault(mm, start, page));
         Plan failToAllocate = runOp(new Pmd.Fault(mm, start, Allocation.FAILED));
-        return orInjectedFailure(allocate, sequence(failToAllocate, fallback));
+        Plan trySmallerSizes = firstThatCanRun(large, small, DO_NOTHING);
+        return orInjectedFailure(allocate, sequence(failToAllocate, trySmallerSizes));
+    }
+
+    /** Maps the largest new folio that fits with PTEs. If the test makes its allocation fail, a small page is tried. */
+    private Plan faultInLargeFolio(Plan small) {
+        return sizes.largestOrderThatCanRun(order -> {
+            Va start = FolioSizes.alignDown(va, order);
+            Plan allocate = Allocation.withFreeFolio(order, page -> new Large.Fault(mm, start, order, page));
+            Plan failToAllocate = runOp(new Large.Fault(mm, start, order, Allocation.FAILED));
+            return orInjectedFailure(allocate, sequence(failToAllocate, ifPossible(small)));
+        });
     }
 
     /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */
     private Plan copyOnWrite(Machine m) {
-        // The start of the PMD mapping that contains va, or null if va is not PMD-mapped.
-        Va pmd = m.mm(mm).leafOf(va);
-        if (pmd != null) {
+        Va pmdStart = m.mm(mm).leafOf(va);
+        if (pmdStart != null) {
             // Make the whole PMD writable if possible. Otherwise split it, and the next fault handles the PTE.
-            return firstThatCanRun(runOp(new Pmd.Reuse(mm, pmd)), runOp(new Pmd.Split(mm, pmd, /* freeze= */ false)));
+            return firstThatCanRun(
+                    runOp(new Pmd.Reuse(mm, pmdStart)), runOp(new Pmd.Split(mm, pmdStart, /* freeze= */ false)));
         }
         Plan copy = sequence(
                 Allocation.withFreePage(page -> new Cow.Copy(mm, va, page, /* busy= */ false), afterFailedAllocation),
@@ -213,7 +236,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
         }
         Plan mapNeighbours = forEach(
                 m -> faultAroundAddresses(m, offset, vma),
-                page -> runOpIfPossible(new Shmem.Fault(mm, page, /* write= */ false)));
+                address -> runOpIfPossible(new Shmem.Fault(mm, address, /* write= */ false)));
         return withState(before -> sequence(mapPage, usually(mapNeighbours), dirtyNewPtesOfDirtyFolios(before)));
     }
 
@@ -231,17 +254,24 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     /** The addresses that fault-around covers. They lie in the same aligned window and the same VMA as the fault. */
     private List<Va> faultAroundAddresses(Machine m, Offset offset, Vma vma) {
         List<Va> addresses = new ArrayList<>();
-        for (Va page : m.mm(mm).vmas().keys()) {
-            int distance = page.index() - va.index();
-            int fileIndex = offset.index() + distance;
-            boolean isInWindow = (page.index() >> FAULT_AROUND_ORDER) == (va.index() >> FAULT_AROUND_ORDER);
+        for (Va address : m.mm(mm).vmas().keys()) {
+            int fileIndex = offset.index() + (address.index() - va.index());
+            boolean isInWindow = (address.index() >> FAULT_AROUND_ORDER) == (va.index() >> FAULT_AROUND_ORDER);
             boolean isInFile = fileIndex >= 0 && fileIndex < m.bounds().offsets();
-            // The model stores VMA attributes per page. vma.plus(n) is what the same VMA looks like n pages further on.
-            if (isInWindow && isInFile && m.mm(mm).vmas().at(page).equals(vma.plus(distance))) {
-                addresses.add(page);
+            if (isInWindow && isInFile && isInSameVma(m, vma, address)) {
+                addresses.add(address);
             }
         }
         return addresses;
+    }
+
+    /**
+     * The model has a {@link Vma} for each page. Two pages count as one VMA if their attributes are equal, and their
+     * file offsets are as far apart as their addresses.
+     */
+    private boolean isInSameVma(Machine m, Vma vmaOfFault, Va address) {
+        int distance = address.index() - va.index();
+        return m.mm(mm).vmas().at(address).equals(vmaOfFault.plus(distance));
     }
 
     /**
@@ -252,7 +282,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
     private Plan dirtyNewPtesOfDirtyFolios(Machine before) {
         return withState(after -> {
             List<Va> addresses = newCleanPtes(mm, before, after).stream()
-                    .filter(page -> mapsDirtyFolio(after, page))
+                    .filter(address -> mapsDirtyFolio(after, address))
                     .toList();
             return addresses.isEmpty()
                     ? DO_NOTHING
@@ -266,20 +296,20 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFai
 
     /** The addresses at which a fault has installed a clean, writable PTE. */
     static List<Va> newCleanPtes(MmId mm, Machine before, Machine after) {
-        List<Va> pages = new ArrayList<>();
-        for (Va page : after.mm(mm).ptes().keys()) {
-            Pte.Present pte = after.mm(mm).present(page);
+        List<Va> addresses = new ArrayList<>();
+        for (Va address : after.mm(mm).ptes().keys()) {
+            Pte.Present pte = after.mm(mm).present(address);
             boolean isCleanAndWritable = pte != null && pte.prot().writable() && !pte.dirty();
-            if (isCleanAndWritable && before.mm(mm).present(page) == null) {
-                pages.add(page);
+            if (isCleanAndWritable && before.mm(mm).present(address) == null) {
+                addresses.add(address);
             }
         }
-        return pages;
+        return addresses;
     }
 
     /** Marks the PTEs at these addresses dirty. */
-    static Plan dirtyPtes(MmId mm, List<Va> pages) {
-        return forEach(m -> pages, page -> runOpIfPossible(new DirtyPte(mm, page)));
+    static Plan dirtyPtes(MmId mm, List<Va> addresses) {
+        return forEachIn(addresses, address -> runOpIfPossible(new DirtyPte(mm, address)));
     }
 
     // ---- the second entry point

@@ -4,7 +4,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.CANNOT_RUN;
 import static dev.pagetwin.checker.litmus.plan.Plans.DO_NOTHING;
 import static dev.pagetwin.checker.litmus.plan.Plans.endCallWith;
 import static dev.pagetwin.checker.litmus.plan.Plans.firstThatCanRun;
-import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEachIn;
 import static dev.pagetwin.checker.litmus.plan.Plans.ifPossible;
 import static dev.pagetwin.checker.litmus.plan.Plans.orInjectedFailure;
 import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
@@ -26,6 +26,7 @@ import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.migrate.SoftOffline;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /**
  * Builds the {@link Plan}s that migrate or split one folio. A plan says which operations of the specification (the
@@ -48,12 +49,9 @@ final class MigrationPlans {
     static Plan migrateOrSplit(Pfn folio, int node, Plan ifNotMigrated) {
         return withState(m -> {
             Plan whole = migrate(folio, node, ifNotMigrated);
-            // The pages are listed from m, the state before the split, in which they still form one folio.
-            Plan inPieces = sequence(
-                    split(folio, /* order= */ 0),
-                    forEach(
-                            afterSplit -> m.pagesOf(folio),
-                            page -> migrate(page, node, /* ifNotMigrated= */ DO_NOTHING)));
+            Plan migrateEachPage =
+                    forEachIn(m.pagesOf(folio), page -> migrate(page, node, /* ifNotMigrated= */ DO_NOTHING));
+            Plan inPieces = sequence(split(folio, /* order= */ 0), migrateEachPage);
             return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
@@ -89,10 +87,16 @@ final class MigrationPlans {
      * its unused blocks to ordinary pages, and must move these pages away to get a block back.
      */
     static Plan evacuate(Pfn folio) {
-        return sequence(
-                // The destination must be able to have tags, and the block for its tags must not be lent out.
-                moveIsolated(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))),
-                runOp(new Migrate.Finish(folio)));
+        return sequence(moveIsolated(folio, MigrationPlans::canGetTagsAtOnce), runOp(new Migrate.Finish(folio)));
+    }
+
+    /** Whether a frame can have tags, and no part of the block that would hold them is lent out. */
+    private static boolean canGetTagsAtOnce(Machine m, Pfn page) {
+        if (!m.taggable(page)) {
+            return false;
+        }
+        Pfn blockForTags = m.block(page);
+        return m.empty(blockForTags);
     }
 
     /**
@@ -105,14 +109,11 @@ final class MigrationPlans {
             Rmap rmap = Rmap.of(m, folio);
             Plan copy = Allocation.withFreeFolio(
                     m.folio(folio).order(), isAllowedDestination, to -> new Migrate.Copy(folio, to));
-            return sequence(
-                    unmap(rmap),
-                    // Allocate the destination and copy to it. A test may make that allocation fail.
-                    ifPossible(orInjectedFailure(copy, runOp(new Migrate.Copy(folio, Allocation.FAILED)))),
-                    // Replace the folio by the copy. If that has not succeeded, discard the copy.
-                    runOpIfPossible(new Migrate.Move(folio, /* busy= */ false)),
-                    runOpIfPossible(new Migrate.Undo(folio)),
-                    remap(rmap));
+            Plan failToAllocate = runOp(new Migrate.Copy(folio, Allocation.FAILED));
+            Plan tryToCopy = ifPossible(orInjectedFailure(copy, failToAllocate));
+            Plan tryToSwitchToCopy = runOpIfPossible(new Migrate.Move(folio, /* busy= */ false));
+            Plan discardCopyIfUnused = runOpIfPossible(new Migrate.Undo(folio)); // cannot run once the folio has moved
+            return sequence(unmap(rmap), tryToCopy, tryToSwitchToCopy, discardCopyIfUnused, remap(rmap));
         });
     }
 
@@ -126,18 +127,22 @@ final class MigrationPlans {
                 return CANNOT_RUN;
             }
             Rmap rmap = Rmap.of(m, page);
-            // Isolate and unmap the folio, split it, map the pieces again, and release each piece.
+            Plan isolate = runOp(new Migrate.Isolate(rmap.head()));
+            // Linux loses tags when it splits a partly tagged folio. The model does not, so record that.
+            Plan noteDifferenceFromLinux =
+                    isPartlyTagged(m, rmap.head()) ? recordModelLimit(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DO_NOTHING;
+            Plan splitFolio = runOpIfPossible(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false));
+            Plan mapZeroPageWhereZeroFilled = rmap.walk((mm, va) -> runOpIfPossible(new ZeroPage.Remap(mm, va)));
+            Plan releasePieces = forEachIn(m.pagesOf(page), piece -> runOpIfPossible(new Migrate.Finish(piece)));
             return sequence(
-                    runOp(new Migrate.Isolate(rmap.head())),
-                    // Linux loses tags when it splits a partly tagged folio. The model does not, so record that.
-                    isPartlyTagged(m, rmap.head()) ? recordModelLimit(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DO_NOTHING,
+                    isolate,
+                    noteDifferenceFromLinux,
                     splitPmds(rmap),
                     unmap(rmap),
-                    runOpIfPossible(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
-                    // Linux usually maps the zero page in place of each zero-filled piece.
-                    usually(rmap.walk((mm, va) -> runOpIfPossible(new ZeroPage.Remap(mm, va)))),
+                    splitFolio,
+                    usually(mapZeroPageWhereZeroFilled),
                     remap(rmap),
-                    forEach(afterSplit -> m.pagesOf(page), piece -> runOpIfPossible(new Migrate.Finish(piece))));
+                    releasePieces);
         });
     }
 
@@ -151,17 +156,17 @@ final class MigrationPlans {
         return rmap.walk((mm, va) -> runOpIfPossible(new Pmd.Split(mm, va, /* freeze= */ false)));
     }
 
-    /**
-     * Replaces the folio's mappings with migration entries, one by one. For a pinned folio that attempt fails, and a
-     * loop would never end. So a pinned folio gets only one attempt.
-     */
+    /** Replaces the folio's mappings with migration entries, one by one. */
     private static Plan unmap(Rmap rmap) {
         // At the first address where that is possible, unmap a whole PMD, or else one PTE.
         Plan unmapNext = rmap.atFirstPossibleAddress(
                 (mm, va) -> firstThatCanRun(runOp(new Pmd.Unmap(mm, va)), runOp(new Migrate.Unmap(mm, va))));
-        Plan unmapAllUnlessPinned = repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, CANNOT_RUN));
-        Plan singleAttempt = ifPossible(unmapNext);
-        return sequence(unmapAllUnlessPinned, singleAttempt);
+        // On a pinned private page, the operation runs, but fails with EBUSY and leaves the PTE in place. Repeating it
+        // would never end. So the loop stops at a pinned folio, which then gets one attempt after the loop.
+        Predicate<Machine> isPinned = m -> m.pinsOfFolio(rmap.head()) != 0;
+        Plan unmapAllUnlessPinned = repeat(when(isPinned, CANNOT_RUN, /* otherwise= */ unmapNext));
+        Plan tryOnceIfStillMapped = ifPossible(unmapNext);
+        return sequence(unmapAllUnlessPinned, tryOnceIfStillMapped);
     }
 
     /** Replaces all migration entries of the folio with mappings again. */

@@ -155,6 +155,11 @@ final class Plans {
         return withState(m -> sequence(items.apply(m).stream().map(plan).toArray(Plan[]::new)));
     }
 
+    /** Like {@link #forEach}, for a list that is known already. */
+    static <T> Plan forEachIn(List<T> items, Function<T, Plan> plan) {
+        return forEach(m -> items, plan);
+    }
+
     // ---- choices
 
     /** Explores each of the plans as an alternative. Used where Linux's behaviour depends on timing. */
