@@ -111,7 +111,7 @@ final class ModuleBuilder {
         Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.runtimeSource(coverage.probeCount()));
         // The shim's files have wrappers that call the user's functions. Tell them which functions exist.
         List<String> options = new ArrayList<>(commonOptions);
-        options.addAll(Shim.defines(sources.functionSignatures()));
+        options.addAll(Shim.macrosDescribing(sources.functionSignatures()));
         List<String> supportFiles = new ArrayList<>(shim.supportFiles());
         supportFiles.add("lines.c");
         List<Path> objects = new ArrayList<>();

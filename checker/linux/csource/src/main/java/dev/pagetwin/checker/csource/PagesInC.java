@@ -25,14 +25,14 @@ final class PagesInC extends MteSwapTags {
 
     @Override
     public void copyHighpage(@PfnNo int to, @PfnNo int from) {
-        if (!calls().tryCopyHighpage(to, from)) {
+        if (!calls().copyHighpageIfDefined(to, from)) {
             super.copyHighpage(to, from);
         }
     }
 
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
-        if (!calls().trySyncTags(mm, va, newPte)) {
+        if (!calls().syncTagsIfDefined(mm, va, newPte)) {
             super.setPte(mm, va, newPte);
         }
     }

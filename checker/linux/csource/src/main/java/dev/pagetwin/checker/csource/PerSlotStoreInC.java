@@ -85,15 +85,15 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
     private boolean canRebuildFromSavedTags() {
-        long[] actualState = calls().snapshot();
+        long[] actualState = cFunctions().latestSnapshot();
         try {
-            calls().rebuildFrom(allSavedTags());
-            long[] rebuiltState = calls().snapshot();
+            cFunctions().rebuildFrom(allSavedTags());
+            long[] rebuiltState = cFunctions().latestSnapshot();
             return Arrays.equals(actualState, rebuiltState);
         } catch (Trap e) {
             return false; // the C code has crashed during the rebuild
         } finally {
-            calls().load(actualState);
+            cFunctions().load(actualState);
         }
     }
 
@@ -114,7 +114,7 @@ final class PerSlotStoreInC extends StoreInC {
     @Override
     public void load(long[] snapshot) {
         List<byte @Nullable []> savedTags = decode(snapshot);
-        calls().rebuildFrom(savedTags);
+        cFunctions().rebuildFrom(savedTags);
         invalidateCaches();
         cachedSnapshot = snapshot;
     }

@@ -133,7 +133,7 @@ enum Shim {
      *
      * @param functions the signatures of the defined functions, by name
      */
-    static List<String> defines(Map<String, String> functions) {
+    static List<String> macrosDescribing(Map<String, String> functions) {
         List<String> options = new ArrayList<>();
         functions.forEach((name, signature) -> {
             options.add("-DHAS_" + name);

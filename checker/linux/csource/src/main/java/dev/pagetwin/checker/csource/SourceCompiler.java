@@ -68,12 +68,12 @@ final class SourceCompiler {
      *
      * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
      */
-    void build(List<String> defines) throws SourceException, IOException {
+    void compileFirstModule(List<String> defines) throws SourceException, IOException {
         modules.put(defines, compileModule(defines));
     }
 
     /**
-     * The module for these defines, compiled on demand. {@link #build} must already have succeeded once, so no error is
+     * The module for these defines, compiled on demand. {@link #compileFirstModule} must already have succeeded once, so no error is
      * expected.
      */
     WasmModule module(List<String> defines) {

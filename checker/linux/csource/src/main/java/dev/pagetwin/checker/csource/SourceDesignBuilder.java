@@ -140,7 +140,7 @@ final class SourceDesignBuilder {
             List<Path> groupFiles = group.getValue();
             SourceCompiler compiler = new SourceCompiler(
                     clang, shim, directory.resolve(shim.name()), groupFiles, extraHeaders, headerSearchPath, coverage);
-            compiler.build(
+            compiler.compileFirstModule(
                     switch (shim) {
                         case TAGS -> TagSandbox.defines(PageTagsForC.MIN_TAG_BYTES);
                         case TABLES -> TablesInC.defines(/* ptesPerBlock= */ 2);

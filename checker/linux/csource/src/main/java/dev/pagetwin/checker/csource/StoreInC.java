@@ -64,7 +64,7 @@ class StoreInC extends Mte {
     }
 
     /** The user's C functions. Call {@link #invalidateCaches} along with any that may change saved tags. */
-    final TagCalls calls() {
+    final TagCalls cFunctions() {
         TagCalls functions = cFunctions;
         if (functions == null) {
             functions = new TagCalls(compiler, env());
@@ -91,19 +91,19 @@ class StoreInC extends Mte {
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         invalidateCaches();
-        return calls().saveFolio(pfn, slot, /* folioPages= */ 1);
+        return cFunctions().saveFolio(pfn, slot, /* folioPages= */ 1);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         if (savesFolios || pages == 1) {
             invalidateCaches();
-            return calls().saveFolio(head, slot, pages);
+            return cFunctions().saveFolio(head, slot, pages);
         }
         compiler.coverage().recordSubstitution(Substitution.SAVE_BY_PAGE);
         for (int pageIndex = 0; pageIndex < pages; pageIndex++) {
             invalidateCaches();
-            if (!calls().prepareToSwap(head, slot, pages, pageIndex)) {
+            if (!cFunctions().savePageOfFolio(head, slot, pages, pageIndex)) {
                 rollBack(slot, pageIndex); // drops the saved tags of the earlier pages
                 return false;
             }
@@ -114,20 +114,20 @@ class StoreInC extends Mte {
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         invalidateCaches();
-        calls().restoreFolio(slot, pfn, /* folioPages= */ 1);
+        cFunctions().restoreFolio(slot, pfn, /* folioPages= */ 1);
     }
 
     @Override
     public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         if (restoresFolios || pages == 1) {
             invalidateCaches();
-            calls().restoreFolio(slot, head, pages);
+            cFunctions().restoreFolio(slot, head, pages);
             return;
         }
         compiler.coverage().recordSubstitution(Substitution.RESTORE_BY_PAGE);
         for (int pageIndex = 0; pageIndex < pages; pageIndex++) {
             invalidateCaches();
-            calls().restore(slot, head, pages, pageIndex);
+            cFunctions().restorePageOfFolio(slot, head, pages, pageIndex);
         }
     }
 
@@ -135,18 +135,18 @@ class StoreInC extends Mte {
     public void swapInvalidatePage(@SlotNo int slot) {
         invalidateCaches();
         int type = env().geometry().swapDeviceOf(slot);
-        calls().call("invalidate_page", type, env().geometry().offsetOnDevice(slot));
+        cFunctions().call("invalidate_page", type, env().geometry().offsetOnDevice(slot));
     }
 
     @Override
     public void swapInvalidateArea(int type) {
         invalidateCaches();
-        calls().call("invalidate_area", type);
+        cFunctions().call("invalidate_area", type);
     }
 
     @Override
     public void copyHighpage(@PfnNo int to, @PfnNo int from) {
-        if (!calls().tryCopyHighpage(to, from)) {
+        if (!cFunctions().copyHighpageIfDefined(to, from)) {
             super.copyHighpage(to, from);
         }
     }
@@ -154,7 +154,7 @@ class StoreInC extends Mte {
     /** Runs the C code's {@code mte_sync_tags} for a PTE that is being set, or else the Java version. */
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
-        if (!calls().trySyncTags(mm, va, newPte)) {
+        if (!cFunctions().syncTagsIfDefined(mm, va, newPte)) {
             super.setPte(mm, va, newPte);
         }
     }
@@ -163,7 +163,7 @@ class StoreInC extends Mte {
 
     /** The slot's saved tags, packed two to a byte. Null if the C code has none for the slot. */
     final byte @Nullable [] savedTags(@SlotNo int slot) {
-        TagCalls functions = calls();
+        TagCalls functions = cFunctions();
         if (!cache.contains(slot)) {
             cache.put(slot, functions.peekSavedTags(slot));
         }
@@ -212,13 +212,13 @@ class StoreInC extends Mte {
     /** A snapshot of the entire C state. */
     @Override
     public long[] save() {
-        return calls().snapshot();
+        return cFunctions().latestSnapshot();
     }
 
     @Override
     public void load(long[] saved) {
         invalidateCaches();
-        calls().load(saved);
+        cFunctions().load(saved);
     }
 
     /** Remembers the answers of {@link TagCalls#peekSavedTags}. An answer of null (no saved tags) is remembered too. */

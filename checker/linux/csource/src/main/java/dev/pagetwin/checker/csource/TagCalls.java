@@ -78,7 +78,7 @@ final class TagCalls {
     }
 
     /** Calls {@code copy_highpage}. Returns false if the user's files do not define it. */
-    boolean tryCopyHighpage(@PfnNo int to, @PfnNo int from) {
+    boolean copyHighpageIfDefined(@PfnNo int to, @PfnNo int from) {
         if (!hasCopyHighpage) {
             return false;
         }
@@ -93,7 +93,7 @@ final class TagCalls {
      * PG_mte_lock and writes the tags. The second sets PG_mte_tagged. The C function cannot be split, so it is not
      * called for the second step: this method sets the flag itself.
      */
-    boolean trySyncTags(int mm, @VpnNo int va, long pte) {
+    boolean syncTagsIfDefined(int mm, @VpnNo int va, long pte) {
         if (!hasSyncTags) {
             return false;
         }
@@ -121,11 +121,11 @@ final class TagCalls {
 
     /** Calls {@code arch_prepare_to_swap} once for a whole folio. Returns whether the tags were saved. */
     boolean saveFolio(int headPfn, @SlotNo int firstSlot, int folioPages) {
-        return prepareToSwap(headPfn, firstSlot, folioPages, /* pageIndex= */ 0);
+        return savePageOfFolio(headPfn, firstSlot, folioPages, /* pageIndex= */ 0);
     }
 
     /** Like {@link #saveFolio}, but passes the folio's page number {@code pageIndex} instead of its head. */
-    boolean prepareToSwap(int headPfn, @SlotNo int firstSlot, int folioPages, int pageIndex) {
+    boolean savePageOfFolio(int headPfn, @SlotNo int firstSlot, int folioPages, int pageIndex) {
         hookFolio.beginSave(headPfn, firstSlot, folioPages);
         long errno = sandbox.call("prepare_to_swap", headPfn + pageIndex);
         return errno == 0;
@@ -133,11 +133,11 @@ final class TagCalls {
 
     /** Calls {@code arch_swap_restore} once for a whole folio. */
     void restoreFolio(@SlotNo int firstSlot, int headPfn, int folioPages) {
-        restore(firstSlot, headPfn, folioPages, /* pageIndex= */ 0);
+        restorePageOfFolio(firstSlot, headPfn, folioPages, /* pageIndex= */ 0);
     }
 
     /** Like {@link #restoreFolio}, but passes the folio's page number {@code pageIndex}, and that page's slot. */
-    void restore(@SlotNo int firstSlot, int headPfn, int folioPages, int pageIndex) {
+    void restorePageOfFolio(@SlotNo int firstSlot, int headPfn, int folioPages, int pageIndex) {
         hookFolio.beginRestore(headPfn, firstSlot, folioPages);
         @SlotNo int slot = Ids.slot(firstSlot + pageIndex);
         sandbox.call(
@@ -156,11 +156,11 @@ final class TagCalls {
     }
 
     /** A snapshot of the C code's current state, to which {@link #load} can return. */
-    long[] snapshot() {
-        return sandbox.snapshot();
+    long[] latestSnapshot() {
+        return sandbox.latestSnapshot();
     }
 
-    /** Restores a snapshot from {@link #snapshot}. */
+    /** Restores a snapshot from {@link #latestSnapshot}. */
     void load(long[] snapshot) {
         sandbox.load(snapshot);
     }
@@ -176,6 +176,6 @@ final class TagCalls {
             }
         }
         hookFolio.endUseOfScratchPage();
-        sandbox.takeSnapshot();
+        sandbox.updateLatestSnapshot();
     }
 }

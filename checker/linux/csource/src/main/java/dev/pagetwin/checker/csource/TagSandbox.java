@@ -111,11 +111,11 @@ final class TagSandbox {
         heap.ignoreLeaks();
     }
 
-    long[] snapshot() {
+    long[] latestSnapshot() {
         return snapshot;
     }
 
-    void takeSnapshot() {
+    void updateLatestSnapshot() {
         long[] globalsAndHeap = heap.save();
         snapshot = locks.appendLockOrders(globalsAndHeap);
     }
@@ -125,7 +125,7 @@ final class TagSandbox {
         snapshot = saved;
     }
 
-    /** Resets the heap and the lock orders. {@link #snapshot()} is stale until the next {@link #takeSnapshot}. */
+    /** Resets the heap and the lock orders. {@link #latestSnapshot()} is stale until the next {@link #updateLatestSnapshot}. */
     void resetToBoot() {
         restoreHeapAndLocks(BOOT_SNAPSHOT);
     }
@@ -305,7 +305,7 @@ final class TagSandbox {
         pageTags.requireLockedPagesAreTagged();
         // A scratch page is not in the model. pagetwin passes it only to read or set a slot's saved tags.
         if (!hookFolio.isUsingScratchPage()) {
-            takeSnapshot();
+            updateLatestSnapshot();
         }
     }
 
