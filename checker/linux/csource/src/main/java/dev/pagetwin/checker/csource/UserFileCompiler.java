@@ -17,11 +17,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Compiles the user's kernel C files to WebAssembly object files, one at a time. There is no kernel around them. A
- * <em>stub header</em> imitates part of the kernel's API, and takes the place of each header that is missing.
+ * {@link Shim} stands in for it: its <em>stub header</em> imitates part of the kernel's API, and takes the place of
+ * each header that is missing.
  *
  * <p>If a whole file does not compile, an <em>excerpt</em> is tried. The excerpt has only the functions that are called
- * from outside the file, and what they use. For example, {@code kernel/mte.c} needs an excerpt, because the stub header
- * does not support its code for system registers and ptrace.
+ * from outside the file (messages call them "hooks"), and what they use. For example, {@code kernel/mte.c} needs an
+ * excerpt, because the stub header does not support its code for system registers and ptrace.
+ *
+ * <p>Two kinds of probes are inserted. {@link SourceCoverage} puts one into each basic block of the C text, to report
+ * untested code. {@link LineProbes} later puts one at each source line of the assembly, to locate a crash.
  */
 final class UserFileCompiler {
     /** The compiler options that catch shifts which overflow wasm32's 32-bit long, and NULL dereferences. */
@@ -30,7 +34,7 @@ final class UserFileCompiler {
 
     private final Clang clang;
     private final Shim shim;
-    private final Path directory;
+    private final Path buildDirectory;
     private final UserSources sources;
     private final IncludeDirectory includeDirectory;
     private final SourceCoverage coverage;
@@ -51,10 +55,10 @@ final class UserFileCompiler {
      */
     private record Job(Path file, String source, List<String> arguments, LineProbes lineProbes, Path object) {}
 
-    UserFileCompiler(Clang clang, Shim shim, Path directory, UserSources sources, SourceCoverage coverage) {
+    UserFileCompiler(Clang clang, Shim shim, Path buildDirectory, UserSources sources, SourceCoverage coverage) {
         this.clang = clang;
         this.shim = shim;
-        this.directory = directory;
+        this.buildDirectory = buildDirectory;
         this.sources = sources;
         this.includeDirectory = sources.includeDirectory();
         this.coverage = coverage;
@@ -74,8 +78,8 @@ final class UserFileCompiler {
         }
         try {
             compileText(job, job.source());
-        } catch (SourceException failure) {
-            compileExcerpt(job, failure);
+        } catch (SourceException error) {
+            compileExcerpt(job, markIfStubLimit(error, job));
         }
     }
 
@@ -93,7 +97,7 @@ final class UserFileCompiler {
         boolean addedHeader;
         do {
             addedHeader = false;
-            for (String header : clang.missingHeaders(file, options, directory)) {
+            for (String header : clang.missingHeaders(file, options, buildDirectory)) {
                 addedHeader |= includeDirectory.redirectToStubs(header);
             }
         } while (addedHeader);
@@ -106,33 +110,32 @@ final class UserFileCompiler {
     private void recordActiveMacros(Job job) throws SourceException, IOException {
         boolean patchChangesDefinitions = !coverage.definitions().isEmpty();
         if (patchChangesDefinitions) {
-            coverage.definitions().addActiveMacros(clang.preprocess(job.file(), job.arguments(), directory));
+            coverage.definitions().addActiveMacros(clang.preprocess(job.file(), job.arguments(), buildDirectory));
         }
     }
 
     /** Compiles the excerpt of a file, after the whole file has failed to compile. */
-    private void compileExcerpt(Job job, SourceException failure) throws SourceException, IOException {
+    private void compileExcerpt(Job job, SourceException wholeFileError) throws SourceException, IOException {
         Path file = job.file();
-        SourceException fileError = markIfStubLimit(failure, job);
         Set<String> called = sources.calledFromOutside(file);
         if (called.isEmpty()) {
-            throw fileError;
+            throw wholeFileError;
         }
-        wholeFileError = fileError;
+        this.wholeFileError = wholeFileError;
         try {
             compileText(job, sources.parsed(file).excerptWith(called));
-        } catch (SourceException excerptFailure) {
+        } catch (SourceException excerptError) {
             // If the whole file failed because of the user's mistake, report that mistake. If it failed because the
             // stubs lack something, report the excerpt's error instead, which is about the code that we really need.
-            throw fileError.isStubLimit() ? markIfStubLimit(excerptFailure, job) : fileError;
+            throw wholeFileError.isStubLimit() ? markIfStubLimit(excerptError, job) : wholeFileError;
         }
         coverage.addBuildNote(file.getFileName() + " does not compile as a whole, so only its hooks were built");
     }
 
     /** Marks a compiler error as a "stub limit" if it is not the user's fault, because the stubs lack something. */
-    private SourceException markIfStubLimit(SourceException failure, Job job) throws IOException {
+    private SourceException markIfStubLimit(SourceException error, Job job) throws IOException {
         return StubLimits.markIfStubLimit(
-                failure, job.file().toString(), job.source(), includeDirectory.stubHeaderText());
+                error, job.file().toString(), job.source(), includeDirectory.stubHeaderText());
     }
 
     /** Compiles {@code text}, which is the whole file or its excerpt. */
@@ -142,13 +145,13 @@ final class UserFileCompiler {
         if (shim == Shim.ADI) {
             compileWithoutAssembly(job, instrumented);
         } else {
-            clang.compile(instrumented, job.file(), job.arguments(), job.lineProbes(), job.object());
+            clang.compileGenerated(instrumented, job.file(), job.arguments(), job.lineProbes(), job.object());
         }
     }
 
     /** Writes a copy of the text with added calls, which record for the coverage report that a block has run. */
     private Path writeInstrumented(Path file, String text) throws IOException {
-        return Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
+        return Files.writeString(buildDirectory.resolve("probed.c"), coverage.instrument(file, text));
     }
 
     /**
@@ -156,11 +159,11 @@ final class UserFileCompiler {
      * where the assembly is replaced with calls.
      */
     private void compileWithoutAssembly(Job job, Path instrumented) throws SourceException, IOException {
-        Path ir = directory.resolve("text.ll");
+        Path ir = buildDirectory.resolve("text.ll");
         clang.compileToIr(instrumented, job.arguments(), ir);
         Files.writeString(ir, AsmCalls.rewrite(CFile.textOf(ir)));
         List<String> irOptions = List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module");
-        clang.compile(ir, job.file(), irOptions, job.lineProbes(), job.object());
+        clang.compileGenerated(ir, job.file(), irOptions, job.lineProbes(), job.object());
     }
 
     // ---- explaining errors
@@ -172,7 +175,7 @@ final class UserFileCompiler {
 
     /** Lists the names that the files use but nothing defines. Call this after {@link #compile} has tried each file. */
     BuildProblems findMissingNames(List<String> options) throws IOException {
-        MissingNameSearch search = new MissingNameSearch(clang, shim, directory, sources);
+        MissingNameSearch search = new MissingNameSearch(clang, shim, buildDirectory, sources);
         for (Path file : sources.cFiles()) {
             String text = compiledTexts.getOrDefault(file, "");
             Path instrumented = writeInstrumented(file, text);

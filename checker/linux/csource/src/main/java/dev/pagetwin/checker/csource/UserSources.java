@@ -36,56 +36,91 @@ final class UserSources {
     /** The parsed headers, from the kernel tree and from the user. */
     private final List<CFile> headers = new ArrayList<>();
 
-    /** Whether one of the user's files or headers has a trylock. */
     private boolean hasTrylock;
 
     /**
-     * @param directory the build directory
-     * @param sourceFiles the kernel files and any new headers
-     * @param includes extra headers from the user, which define names that the stub headers lack
+     * @param sourceFiles the code under test: C files and any new headers
+     * @param extraHeaders headers from {@code --include}. They are not under test, and only define names that the stub
+     *     headers lack
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
     UserSources(
             Shim shim,
-            Path directory,
+            Path buildDirectory,
             List<Path> sourceFiles,
-            List<Path> includes,
+            List<Path> extraHeaders,
             List<Path> trees,
             SourceCoverage coverage)
             throws IOException, SourceException {
         this.shim = shim;
-        this.includeDirectory = new IncludeDirectory(directory);
-        // Maps each header file to a path that ends in its #include name, such as
-        // "include/asm-generic/pgtable-nop4d.h".
-        Map<Path, String> headerNames = new LinkedHashMap<>();
+        this.includeDirectory = new IncludeDirectory(buildDirectory);
+        readSourceFiles(sourceFiles);
+        includeDirectory.addShim(shim);
+        Map<Path, String> nameByHeader = headersToCopy(sourceFiles, trees);
+        registerForCoverage(nameByHeader.keySet(), coverage);
+        copyHeadersWithProbes(nameByHeader, coverage);
+        addExtraHeaders(extraHeaders, coverage);
+    }
+
+    private void readSourceFiles(List<Path> sourceFiles) throws IOException {
         for (Path file : sourceFiles) {
-            hasTrylock |= CFile.textOf(file).contains("_trylock");
-            if (file.toString().endsWith(".h")) {
-                headerNames.put(file, file.toString());
-            } else {
+            hasTrylock |= mentionsTrylock(file);
+            if (!isHeader(file)) {
                 cFiles.add(file);
                 parsedFiles.put(file, new CFile(CFile.textOf(file)));
             }
         }
-        includeDirectory.addShim(shim);
-        for (String header : shim.treeHeaders()) {
-            headerNames.put(findHeader(header, trees, sourceFiles.get(0)), header);
+    }
+
+    /**
+     * The headers among the source files, and the kernel's headers that the shim needs. Each is mapped to the name from
+     * which {@link IncludeDirectory#addHeader} works out where its copy goes, such as
+     * {@code include/asm-generic/pgtable-nop4d.h}.
+     */
+    private Map<Path, String> headersToCopy(List<Path> sourceFiles, List<Path> trees) throws SourceException {
+        Map<Path, String> nameByHeader = new LinkedHashMap<>();
+        for (Path file : sourceFiles) {
+            if (isHeader(file)) {
+                nameByHeader.put(file, file.toString());
+            }
         }
-        // Register all files for coverage. Then copy each header, with calls inserted that record which code runs.
-        List<Path> compiled = new ArrayList<>(cFiles);
-        compiled.addAll(headerNames.keySet());
-        coverage.addFiles(compiled);
-        for (Map.Entry<Path, String> header : headerNames.entrySet()) {
-            String text = CFile.textOf(header.getKey());
-            includeDirectory.addHeader(header.getValue(), coverage.instrument(header.getKey(), text));
+        for (String name : shim.treeHeaders()) {
+            nameByHeader.put(findHeader(name, trees, sourceFiles.get(0)), name);
+        }
+        return nameByHeader;
+    }
+
+    private void registerForCoverage(Set<Path> headerFiles, SourceCoverage coverage) throws IOException {
+        List<Path> files = new ArrayList<>(cFiles);
+        files.addAll(headerFiles);
+        coverage.addFiles(files);
+    }
+
+    /** Copies each header to the include directory, with calls inserted that record which of its code runs. */
+    private void copyHeadersWithProbes(Map<Path, String> nameByHeader, SourceCoverage coverage) throws IOException {
+        for (Map.Entry<Path, String> header : nameByHeader.entrySet()) {
+            Path file = header.getKey();
+            String text = CFile.textOf(file);
+            includeDirectory.addHeader(header.getValue(), coverage.instrument(file, text));
             headers.add(new CFile(text));
         }
-        // Add the user's extra headers, with a note for the test report.
-        for (Path include : includes) {
-            hasTrylock |= CFile.textOf(include).contains("_trylock");
-            coverage.addBuildNote("the names from " + include.getFileName() + " are yours, not the kernel's");
+    }
+
+    private void addExtraHeaders(List<Path> extraHeaders, SourceCoverage coverage) throws IOException {
+        for (Path header : extraHeaders) {
+            hasTrylock |= mentionsTrylock(header);
+            coverage.addBuildNote("the names from " + header.getFileName() + " are yours, not the kernel's");
         }
-        headers.addAll(includeDirectory.writeUserIncludes(includes, headers));
+        List<CFile> parsedExtraHeaders = includeDirectory.writeUserIncludes(extraHeaders, headers);
+        headers.addAll(parsedExtraHeaders);
+    }
+
+    private static boolean isHeader(Path file) {
+        return file.toString().endsWith(".h");
+    }
+
+    private static boolean mentionsTrylock(Path file) throws IOException {
+        return CFile.textOf(file).contains("_trylock");
     }
 
     /** Returns the header from the first tree that has it. {@code neededBy} is only for the error message. */
@@ -121,6 +156,7 @@ final class UserSources {
         return parsedFile;
     }
 
+    /** Whether the user's files or headers have a trylock. If so, the tests also run some steps with the lock busy. */
     boolean hasTrylock() {
         return hasTrylock;
     }
@@ -140,10 +176,12 @@ final class UserSources {
                 .filter(other -> !other.equals(file))
                 .forEach(other -> namesUsedOutside.addAll(parsed(other).tokensOfFunctionBodies()));
         Map<String, String> allFunctions = functionSignatures();
-        Set<String> called = new HashSet<>(parsed(file).functionSignatures().keySet());
-        // isCalled knows the further functions that the wrappers call, such as mte_restore_tags in place of a missing
-        // arch_swap_restore.
-        called.removeIf(name -> !namesUsedOutside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
+        Set<String> called = new HashSet<>();
+        for (String name : parsed(file).functionSignatures().keySet()) {
+            if (namesUsedOutside.contains(name) || EntryPoints.isCalled(name, allFunctions)) {
+                called.add(name);
+            }
+        }
         return called;
     }
 
@@ -152,10 +190,10 @@ final class UserSources {
      * pagetwin cannot supply. The caller may add the names that nothing defines.
      */
     BuildProblems problemsWithSignatures() {
-        BuildProblems missing = new BuildProblems();
+        BuildProblems problems = new BuildProblems();
         EntryPoints.describeUnknownSignatures(functionSignatures())
-                .forEach((name, problem) -> missing.addOtherProblem(locationOf(name) + problem));
-        return missing;
+                .forEach((name, problem) -> problems.addOtherProblem(locationOf(name) + problem));
+        return problems;
     }
 
     /** Where the C files first mention a name, such as {@code mteswap.c:57: }. Empty if no C file mentions it. */

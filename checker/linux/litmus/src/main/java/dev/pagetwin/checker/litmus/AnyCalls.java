@@ -43,48 +43,60 @@ public final class AnyCalls {
 
     /**
      * The types of call that have special forms. Most have several, because an argument makes the kernel take a
-     * different path. In the text, semicolons and line ends separate the forms. A type that is not listed has one form,
-     * with the default arguments.
+     * different path. A type that is not listed has one form, with the default arguments.
      */
-    private static final Map<CallType, List<Call>> FORMS =
-            Stream.of("""
-                    mmap; mmap mte=yes
-                    mprotect; mprotect prot=ro; mprotect prot=none; mprotect mte=yes
-                    mremap; mremap dontunmap=yes
-                    mlock; mlock populate=yes
-                    migrate; migrate node=1
-                    uffd.register; uffd.register mode=wp; uffd.register mode=minor
-                    uffd.protect; uffd.protect wp=yes
-                    zswap; zswap zswap=yes
-                    sleep wait=3000
-                    """.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
+    private static final Map<CallType, List<Call>> FORMS = parseForms("""
+            mmap; mmap mte=yes
+            mprotect; mprotect prot=ro; mprotect prot=none; mprotect mte=yes
+            mremap; mremap dontunmap=yes
+            mlock; mlock populate=yes
+            migrate; migrate node=1
+            uffd.register; uffd.register mode=wp; uffd.register mode=minor
+            uffd.protect; uffd.protect wp=yes
+            zswap; zswap zswap=yes
+            sleep wait=3000
+            """);
 
     /** The test's program as its file has it, before the {@code any} lines are replaced. */
     private final Program programInFile;
     /** The forms of all types of call, with the data, tag and granule filled in for this test. */
-    private final List<Call> forms = new ArrayList<>();
+    private final List<Call> forms;
 
     AnyCalls(Program programInFile) {
         this.programInFile = programInFile;
-        // A program has one data file. It uses that file if it maps it (map=), or makes a call on it.
-        boolean usesFile =
-                programInFile.uses(Arg.MAP) || programInFile.calls().stream().anyMatch(call -> isOnFile(call.type()));
-        // A candidate accesses a granule (16 bytes with one tag) that the test writes too, but writes other values.
-        int granule = RunOutcome.reportedGranules(programInFile)[0];
-        int data = unusedValue(programInFile, Arg.DATA);
-        int tag = unusedValue(programInFile, Arg.TAG);
-        for (CallType type : CallType.values()) {
-            if (TYPES_NEVER_TRIED.contains(type) || (isOnFile(type) && !usesFile)) {
-                continue;
-            }
+        this.forms = formsFor(programInFile);
+    }
+
+    /** Parses calls that are separated by semicolons or line ends, and groups them by type. */
+    private static Map<CallType, List<Call>> parseForms(String text) {
+        return Stream.of(text.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
+    }
+
+    private static List<Call> formsFor(Program program) {
+        // To make its effect visible, a candidate writes new values to a granule (16 bytes with one tag) whose content
+        // the test reports.
+        int firstReportedGranule = RunOutcome.reportedGranules(program)[0];
+        int newData = unusedValue(program, Arg.DATA);
+        int newTag = unusedValue(program, Arg.TAG);
+        int swapDevice = program.setup().get(Arg.SWAP); // for swapoff
+        List<Call> forms = new ArrayList<>();
+        for (CallType type : typesToTry(program)) {
             for (Call form : formsOf(type)) {
                 // Call.with() ignores an argument that the type of call does not take.
-                Call call = form.with(Arg.DATA, data)
-                        .with(Arg.TAG, tag)
-                        .with(Arg.SWAP, programInFile.setup().get(Arg.SWAP));
-                forms.add(type.isMemoryAccess() ? call.with(Arg.GRANULE, granule) : call);
+                Call call = form.with(Arg.DATA, newData).with(Arg.TAG, newTag).with(Arg.SWAP, swapDevice);
+                forms.add(type.isMemoryAccess() ? call.with(Arg.GRANULE, firstReportedGranule) : call);
             }
         }
+        return forms;
+    }
+
+    /** Every program has one data file. Calls on that file are tried only if the program maps it or makes one too. */
+    private static List<CallType> typesToTry(Program program) {
+        boolean usesFile = program.uses(Arg.MAP) || program.calls().stream().anyMatch(call -> isOnFile(call.type()));
+        return Stream.of(CallType.values())
+                .filter(type -> !TYPES_NEVER_TRIED.contains(type))
+                .filter(type -> usesFile || !isOnFile(type))
+                .toList();
     }
 
     /** The forms that {@code any} tries for a type of call. Their process and pages are not set yet. */
@@ -108,7 +120,7 @@ public final class AnyCalls {
         return 1 << setup.get(Arg.ORDER);
     }
 
-    /** Whether a call names a file offset in place of an address. */
+    /** Whether a call acts on the file, and not on an address: on the whole file (sync), or at an offset. */
     private static boolean isOnFile(CallType type) {
         return type == CallType.FILE_SYNC || (type.takes(Arg.OFF) && !type.takes(Arg.VA));
     }
@@ -128,14 +140,10 @@ public final class AnyCalls {
     List<Call> candidatesDefinedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
-        // If the candidate is a fork, its child gets the number of a process that does not exist yet.
-        int unusedProcess = IntStream.range(1, Memory.PROCESSES)
-                .filter(mm -> !memory.isAlive(mm))
-                .findFirst()
-                .orElse(0);
+        int child = processForFork(memory);
         for (Call form : forms) {
             for (Range range : ranges) {
-                Call call = applyTo(range, form).with(Arg.CHILD, unusedProcess);
+                Call call = applyTo(range, form).with(Arg.CHILD, child);
                 if (call.type().takes(Arg.TO)) {
                     // The call moves pages, and to= is their destination.
                     destinations(memory, call).forEach(to -> calls.add(call.with(Arg.TO, to)));
@@ -149,6 +157,14 @@ public final class AnyCalls {
             }
         }
         return calls.stream().filter(memory::defines).toList();
+    }
+
+    /** A free process number for a fork's child. If all are alive, returns 0, which makes the fork undefined. */
+    private static int processForFork(Memory memory) {
+        return IntStream.range(1, Memory.PROCESSES)
+                .filter(mm -> !memory.isAlive(mm))
+                .findFirst()
+                .orElse(0);
     }
 
     /**
@@ -179,18 +195,29 @@ public final class AnyCalls {
                 continue;
             }
             int start = 0;
-            for (int va = 0; va <= memory.pages(); va++) {
-                boolean endsStretch =
-                        va == memory.pages() || !memory.vma(mm, va).mapped();
-                if (endsStretch) {
-                    if (va > start) {
-                        ranges.add(new Range(mm, start, va - start));
-                    }
-                    start = va + 1;
+            while (start < memory.pages()) {
+                int hole = nextHole(memory, mm, start);
+                if (hole > start) {
+                    ranges.add(new Range(mm, start, hole - start));
                 }
+                start = hole + 1;
             }
         }
         return ranges;
+    }
+
+    /** The first unmapped page at or after {@code start}, or else the end of the address space. */
+    private static int nextHole(Memory memory, int mm, int start) {
+        int va = start;
+        while (va < memory.pages() && memory.vma(mm, va).mapped()) {
+            va++;
+        }
+        return va;
+    }
+
+    private enum Alignment {
+        KEPT,
+        CHANGED
     }
 
     /**
@@ -212,21 +239,21 @@ public final class AnyCalls {
      * folio, and the lowest address that changes it.
      */
     private static Collection<Integer> destinations(Memory memory, Call call) {
-        // The first destination that keeps the alignment (key true), and the first that changes it (key false).
-        Map<Boolean, Integer> byAlignment = new LinkedHashMap<>();
+        Map<Alignment, Integer> lowestDestination = new LinkedHashMap<>();
         for (int to = 0; to + call.len() <= memory.pages(); to++) {
             // For a single page the alignment does not matter, so one destination is enough.
-            boolean aligned = call.len() == 1 || (to - call.va()) % folioPages(memory.setup()) == 0;
-            if (!byAlignment.containsKey(aligned) && canMove(memory, call, to)) {
-                byAlignment.put(aligned, to);
+            boolean isKept = call.len() == 1 || (to - call.va()) % folioPages(memory.setup()) == 0;
+            Alignment alignment = isKept ? Alignment.KEPT : Alignment.CHANGED;
+            if (!lowestDestination.containsKey(alignment) && canMove(memory, call, to)) {
+                lowestDestination.put(alignment, to);
             }
         }
-        return byAlignment.values();
+        return lowestDestination.values();
     }
 
     /**
-     * Whether the call may move its pages to {@code to}. For an mremap, the destination must be unmapped. Any other
-     * call must be defined with that destination.
+     * Whether {@code to} is a suitable destination. An mremap would unmap whatever is there, so it gets only unmapped
+     * addresses. The other call that moves pages, {@code uffd.move}, must just be defined with that destination.
      */
     private static boolean canMove(Memory memory, Call call, int to) {
         if (call.type() != CallType.MREMAP) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds one case of a litmus test. A litmus test is a file with a short list of system calls, which may use variables.
@@ -65,11 +66,12 @@ final class CaseBuilder {
     Litmus.Case build() {
         try {
             Program program = parseAndCheckProgram();
-            // A test "sweeps" fail-nth=* by failing each allocation of the call in turn, and delay=* by preempting the
-            // call at each point in turn.
-            int sweptFailureCall = indexOfSweptCall(Arg.FAIL_NTH);
-            int sweptDelayCall = indexOfSweptCall(Arg.DELAY);
-            return new Litmus.Case(valueByVariable, program, sweptFailureCall, sweptDelayCall, NamedFacts.NONE);
+            // fail-nth=* fails each allocation of its call in turn, and delay=* preempts its call at each point in
+            // turn.
+            int callToFail = indexOfCallWithStar(Arg.FAIL_NTH);
+            int callToPreempt = indexOfCallWithStar(Arg.DELAY);
+            // NONE is a placeholder. LitmusParser later adds the values that the test asks to see or asserts.
+            return new Litmus.Case(valueByVariable, program, callToFail, callToPreempt, NamedFacts.NONE);
         } catch (BadInput mistake) {
             if (valueByVariable.isEmpty()) {
                 throw mistake;
@@ -109,7 +111,7 @@ final class CaseBuilder {
             // A call that is chosen for "any" may move pages, and needs free addresses to move them to.
             pages = AnyCalls.pagesWithRoomToMove(pages, setup);
         }
-        if (indexOfSweptCall(Arg.DELAY) != Program.NO_CALL) {
+        if (indexOfCallWithStar(Arg.DELAY) != Program.NO_CALL) {
             // On a kernel, delay=* needs one more page, which is used to drain the per-CPU LRU batches.
             pages++;
         }
@@ -130,20 +132,30 @@ final class CaseBuilder {
                 call = call.with(Arg.MM, firstLiveProcess(memory, i));
             }
             checkArguments(call, i, memory);
-            // Predict the error of a call that must fail. Skip that if the test names the error itself, or has turned
-            // the checks of results off with unchecked=yes.
-            boolean needsExpectedError = !memory.isUnchecked() && !call.has(Arg.ERROR);
-            Call withError = needsExpectedError ? Errors.withDocumentedError(memory, call) : call;
-            // The predicted state after the call, or null if the call is undefined. race=0 makes the call run alone.
-            Memory after = new Step(withError.with(Arg.RACE, 0)).predictVmas(memory);
+            Call completeCall = withExpectedError(call, memory);
+            Memory after = stateAfterRunningAlone(completeCall, memory);
             if (after == null) {
                 Program upToHere = new Program(memory.setup(), checked).followedBy(List.of(call));
                 throw UndefinedCallError.atLastCall(upToHere, this::lineOf);
             }
-            checked.add(withError);
+            checked.add(completeCall);
             memory = after;
         }
         return new Program(setup, checked);
+    }
+
+    /** Adds the error that the call must return, unless the test names one itself or does not check results. */
+    private static Call withExpectedError(Call call, Memory memory) {
+        if (memory.isUnchecked() || call.has(Arg.ERROR)) {
+            return call;
+        }
+        return Errors.withDocumentedError(memory, call);
+    }
+
+    /** The predicted mappings after the call if nothing races with it, or null if the call is undefined. */
+    private static @Nullable Memory stateAfterRunningAlone(Call call, Memory before) {
+        Call withoutRace = call.with(Arg.RACE, 0);
+        return new Step(withoutRace).predictVmas(before);
     }
 
     /** The first process that has not exited. {@code index} is the line of the {@code any}, for the error message. */
@@ -172,50 +184,55 @@ final class CaseBuilder {
         if (call.has(Arg.DELAY)) {
             line.rejectUnless(call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
         }
+        int racingCalls = call.get(Arg.RACE);
+        int laterCalls = callLines.size() - index - 1;
         line.rejectUnless(
-                index + call.get(Arg.RACE) < callLines.size(),
-                Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");
+                racingCalls <= laterCalls, Phrases.count(racingCalls, "more call") + " for the second thread");
     }
 
     /** Checks that a real kernel can run each race. A step is one call, together with any calls that race with it. */
     private void checkRaces(Program program) {
-        // The index of the step's first call. The other calls of the step run in the second thread.
-        int first = 0;
+        int stepStart = 0;
         for (Step step : program.steps()) {
-            int end = first + step.calls().size();
-            for (int i = first; i < end; i++) {
-                Call call = program.calls().get(i);
-                LitmusWord line = lineOf(i);
-                boolean inSecondThread = i > first;
+            int stepEnd = stepStart + step.calls().size();
+            for (int index = stepStart; index < stepEnd; index++) {
+                Call call = program.calls().get(index);
                 if (step.isRace() && call.type() == CallType.OBSERVE) {
-                    throw line.mistake("observe must come before or after the race");
+                    throw lineOf(index).mistake("observe must come before or after the race");
                 }
-                // resume= and resume-flush= say at which point of this call the first thread goes on.
-                if (call.has(Arg.RESUME)) {
-                    line.rejectUnless(inSecondThread, "resume= on a call of the second thread");
-                }
-                if (call.has(Arg.RESUME_FLUSH)) {
-                    line.rejectUnless(
-                            inSecondThread && program.setup().has(Arg.CPUS),
-                            "resume-flush= on a call of the second thread, after setup cpus=2");
-                }
+                checkResume(call, lineOf(index), /* inSecondThread= */ index > stepStart, program.setup());
             }
-            // The calls cannot race if a kernel cannot run the program up to the end of this step.
-            boolean cannotRace = step.isRace() && Variant.runnableFormOrNull(program.firstCalls(end)) == null;
-            if (cannotRace) {
-                throw lineOf(first)
+            if (step.isRace() && !canRunOnKernel(program.firstCalls(stepEnd))) {
+                throw lineOf(stepStart)
                         .unexpected("calls that can race: those of the second thread are in one process that exists,"
                                 + " and none exits, races, is killed, must fail or shares a setting with the first");
             }
-            first = end;
+            stepStart = stepEnd;
         }
     }
 
     /**
-     * The index of the call that has {@code arg=*}, or {@link Program#NO_CALL}. The case then sweeps that argument: it
-     * runs many times, each time with another value.
+     * In a race, the first thread is paused while the second runs. With {@code resume=500} on a call of the second
+     * thread, the first thread goes on 500 ns into that call. With {@code resume-flush=2}, it goes on during that
+     * call's second TLB flush, which takes two CPUs.
      */
-    private int indexOfSweptCall(Arg arg) {
+    private static void checkResume(Call call, LitmusWord line, boolean inSecondThread, Call setup) {
+        if (call.has(Arg.RESUME)) {
+            line.rejectUnless(inSecondThread, "resume= on a call of the second thread");
+        }
+        if (call.has(Arg.RESUME_FLUSH)) {
+            boolean hasTwoCpus = setup.has(Arg.CPUS); // has() means "differs from the default", which is one CPU
+            line.rejectUnless(
+                    inSecondThread && hasTwoCpus, "resume-flush= on a call of the second thread, after setup cpus=2");
+        }
+    }
+
+    private static boolean canRunOnKernel(Program program) {
+        return Variant.runnableFormOrNull(program) != null;
+    }
+
+    /** The index of the call that has {@code arg=*}, which means "try each value", or else {@link Program#NO_CALL}. */
+    private int indexOfCallWithStar(Arg arg) {
         int found = Program.NO_CALL;
         for (int i = 0; i < callLines.size(); i++) {
             for (LitmusWord word : callLines.get(i)) {

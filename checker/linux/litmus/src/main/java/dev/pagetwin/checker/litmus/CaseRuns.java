@@ -15,18 +15,22 @@ import java.util.Set;
  * tag, has no outcome. Such runs are counted separately.
  */
 public final class CaseRuns {
+    /** Takes the place of a release's number if an outcome is not specific to one Linux release. */
+    private static final String ANY_RELEASE = "";
+
     /**
      * The runs that share an outcome.
      *
-     * @param variant how the first of these runs was made, for example with which delay
+     * @param variant how the first of these runs was set up, for example on how many CPUs, and which call was preempted
      * @param program the program of the first of these runs
-     * @param release usually empty. The model can imitate several Linux releases. If it has the outcome for only one of
-     *     them, this is that release, such as {@code 6.12}
+     * @param release the model can imitate several Linux releases. If it has the outcome for only one of them, this is
+     *     that release, such as {@code 6.12}. Otherwise it is empty
      */
     public record Tally(Variant variant, Program program, long count, String release) {
         private Tally plus(Tally later) {
             // An outcome that two different releases have is no longer specific to a release.
-            return new Tally(variant, program, count + later.count, release.equals(later.release) ? release : "");
+            String commonRelease = release.equals(later.release) ? release : ANY_RELEASE;
+            return new Tally(variant, program, count + later.count, commonRelease);
         }
 
         /** For a test that tries each delay of a race in turn ({@code delay=*}): the delay of the first run. */
@@ -41,11 +45,12 @@ public final class CaseRuns {
     /** Why the latest failed runs have failed. Empty if no run has failed, or if the reason is withheld. */
     private String failureReason = "";
 
+    /** Whether outcomes may be missing, because a run was left out or has produced no outcome. */
     private boolean incomplete;
 
     /** Adds {@code count} runs that share an outcome. {@code variant} and {@code program} describe the first run. */
     public void add(Variant variant, Program program, RunOutcome outcome, long count) {
-        add(outcome, new Tally(variant, program, count, /* release= */ ""));
+        add(outcome, new Tally(variant, program, count, ANY_RELEASE));
     }
 
     public void add(RunOutcome outcome, Tally runs) {
@@ -58,13 +63,13 @@ public final class CaseRuns {
      */
     String onlyReleaseWith(RunOutcome outcome) {
         Tally tally = tallies.get(outcome);
-        return tally == null ? "" : tally.release;
+        return tally == null ? ANY_RELEASE : tally.release;
     }
 
     /** The outcomes for a Linux release: those that are specific to it, and those that are specific to no release. */
     List<RunOutcome> outcomesOn(String release) {
         return outcomes().stream()
-                .filter(outcome -> onlyReleaseWith(outcome).isEmpty()
+                .filter(outcome -> onlyReleaseWith(outcome).equals(ANY_RELEASE)
                         || onlyReleaseWith(outcome).equals(release))
                 .toList();
     }

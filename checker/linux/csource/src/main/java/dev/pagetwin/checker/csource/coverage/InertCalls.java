@@ -74,23 +74,33 @@ final class InertCalls {
      * cannot detect that these changes are harmful.
      */
     static List<String> weakenedBy(SourceFile before, SourceFile after) {
-        // The inert calls that the patch removes: the calls in the old file, minus the calls in the new file.
-        List<String> weakened = findNames(INERT, tokensOfCode(before));
-        findNames(INERT, tokensOfCode(after)).forEach(weakened::remove);
+        List<String> oldTokens = tokensOfCode(before);
+        List<String> newTokens = tokensOfCode(after);
+        List<String> removedCalls = minus(findNames(INERT, oldTokens), findNames(INERT, newTokens));
+        List<String> addedFlushes = minus(findNames(WEAKER_FLUSH, newTokens), findNames(WEAKER_FLUSH, oldTokens));
 
-        // The weaker flushes that the patch adds: the flushes in the new file, minus the flushes in the old file.
-        List<String> addedFlushes = findNames(WEAKER_FLUSH, tokensOfCode(after));
-        findNames(WEAKER_FLUSH, tokensOfCode(before)).forEach(addedFlushes::remove);
+        List<String> weakened = new ArrayList<>(removedCalls);
         weakened.addAll(addedFlushes);
+        weakened.addAll(callsInEditedOrMovedStatements(before, after));
+        return weakened;
+    }
 
-        // The inert calls in statements that the patch edits or moves.
+    /** Subtracts lists, counting duplicates: [dsb, dsb, isb] minus [dsb] is [dsb, isb]. */
+    private static List<String> minus(List<String> names, List<String> subtracted) {
+        List<String> rest = new ArrayList<>(names);
+        subtracted.forEach(rest::remove);
+        return rest;
+    }
+
+    private static List<String> callsInEditedOrMovedStatements(SourceFile before, SourceFile after) {
+        List<String> calls = new ArrayList<>();
         List<Site> patchedSites = sitesIn(after);
         for (Site old : sitesIn(before)) {
             if (patchedSites.stream().noneMatch(old::isKeptAs)) {
-                weakened.addAll(findNames(INERT, old.words()));
+                calls.addAll(findNames(INERT, old.words()));
             }
         }
-        return weakened;
+        return calls;
     }
 
     private static List<Site> sitesIn(SourceFile file) {
@@ -114,10 +124,11 @@ final class InertCalls {
         for (Unit unit : units) {
             List<String> words = unit.words();
             // A name before "(" is a call. The exception is the keyword that opens a branch or loop, as in "if (".
-            int firstName = unit.is(Unit.Kind.CONTROL) ? 1 : 0;
-            for (int index = firstName + 1; index < words.size(); index++) {
-                if (words.get(index).equals("(") && words.get(index - 1).matches("\\w+")) {
-                    names.add(words.get(index - 1));
+            int start = unit.is(Unit.Kind.CONTROL) ? 1 : 0;
+            for (int index = start; index + 1 < words.size(); index++) {
+                String word = words.get(index);
+                if (words.get(index + 1).equals("(") && word.matches("\\w+")) {
+                    names.add(word);
                 }
             }
         }
@@ -136,7 +147,7 @@ final class InertCalls {
         for (String word : words) {
             Matcher matcher = pattern.matcher(word);
             if (matcher.find()) {
-                names.add(String.valueOf(matcher.group(1)));
+                names.add(String.valueOf(matcher.group(1))); // never null, but the nullness checker cannot tell
             }
         }
         return names;

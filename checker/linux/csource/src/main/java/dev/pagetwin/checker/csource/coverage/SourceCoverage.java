@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * </ol>
  */
 public final class SourceCoverage {
-    /** A C function's question whether the CPU has a feature. */
+    /** A place where a C function checks for a CPU feature. Its answers say whether the feature was present. */
     private record FeatureTest(String function, String feature) {
         String describe(Set<Boolean> answers) {
             if (answers.size() > 1) {
@@ -42,13 +42,13 @@ public final class SourceCoverage {
 
     private final ProbeTable probes;
 
-    /** The numbers of the probes that have fired. */
+    /** The numbers of the probes that have fired in any run. The report is made from this set. */
     private final Set<Integer> probesHit = ConcurrentHashMap.newKeySet();
 
-    /** The probes that have fired in at least one run that passed. */
+    /** The probes that have fired in at least one run that passed. Needed only by {@link #keepOnlyPassingRuns}. */
     private final Set<Integer> hitInPassingRuns = ConcurrentHashMap.newKeySet();
 
-    /** The probes that have fired in this thread's current test run. */
+    /** The probes that have fired in this thread's current run. If it passes, they join {@link #hitInPassingRuns}. */
     @SuppressWarnings("nullness:type.argument") // withInitial ensures that get() never returns null
     private final ThreadLocal<BitSet> hitInThisRun = ThreadLocal.withInitial(BitSet::new);
 
@@ -145,13 +145,14 @@ public final class SourceCoverage {
     }
 
     /**
-     * Runs an internal test and returns its result, but forgets the coverage that it adds. Failures in such a test are
-     * not reported to the user, so the code that it runs must not count as tested.
+     * Runs a trial and returns its result, but forgets the coverage that it adds. With a trial, pagetwin finds out how
+     * the C code works, for example whether it saves tags by swap slot. Failures in a trial are not reported to the
+     * user, so the code that it runs must not count as tested.
      */
-    public boolean runWithoutCoverage(BooleanSupplier internalTest) {
+    public boolean runWithoutCoverage(BooleanSupplier trial) {
         Set<Integer> before = Set.copyOf(probesHit);
         Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
-        boolean result = internalTest.getAsBoolean();
+        boolean result = trial.getAsBoolean();
         probesHit.retainAll(before);
         substitutions.retainAll(substitutedBefore);
         return result;

@@ -21,11 +21,15 @@ import java.util.stream.Stream;
  */
 public final class UntestedCodeReport {
     /**
-     * The model calls this C function in the middle of a PTE update, as another CPU might. The notes say whether it
-     * ran.
+     * This C function reads a PTE without the page table lock. The model calls it in the middle of a PTE update, as
+     * another CPU might. The full notes mention it if it ran, so that the user knows that this race was tested.
      */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
+    /**
+     * The title for functions that take a count of pages or PTEs, such as {@code nr} in {@code set_ptes}, and never got
+     * more than one. All their lines may have run, but a bug that shows only from the second page on would be missed.
+     */
     private static final String COUNT_NEVER_ABOVE_ONE = "never called with a count above 1: ";
 
     private final ExecutedCode executed;
@@ -63,10 +67,8 @@ public final class UntestedCodeReport {
      * ran, and what pagetwin did in place of the C code.
      */
     public List<String> fullNotes() {
-        Stream<ProbedFunction> locklessReaders = executed.calledFunctions()
-                .filter(probed -> probed.function().name().equals(LOCKLESS_READER));
         List<String> notes = new ArrayList<>();
-        addListing(notes, "ran as another CPU's lockless reader: ", labelsOf(locklessReaders));
+        addListing(notes, "ran as another CPU's lockless reader: ", labelsOf(locklessReaderIfCalled()));
         notes.addAll(featureNotes);
         addListing(notes, "never called: ", labelsOf(executed.uncalledFunctions()));
         addListing(notes, COUNT_NEVER_ABOVE_ONE, labelsOf(executed.functionsNeverCalledWithCountAboveOne()));
@@ -78,27 +80,37 @@ public final class UntestedCodeReport {
         return notes;
     }
 
+    private Stream<ProbedFunction> locklessReaderIfCalled() {
+        return executed.calledFunctions()
+                .filter(probed -> probed.function().name().equals(LOCKLESS_READER));
+    }
+
     /**
-     * Returns the caveats for the summary of a PASS. They are a short form of {@link #fullNotes}, with only the first few
-     * names of each kind.
+     * Returns the caveats for the summary of a PASS. They are a short form of {@link #fullNotes}, with only the first
+     * few names of each kind.
      */
     public List<String> shortNotes() {
-        // List the exported functions before the static (local) ones. Often a static function was never called only
-        // because its exported caller was never called.
-        Stream<ProbedFunction> uncalled = executed.uncalledFunctions()
-                .sorted(Comparator.comparing(probed -> probed.function().local()));
-        List<String> parts = new ArrayList<>(buildNotes);
-        // The "harness" is pagetwin's code around the user's C code.
-        List<String> leftToHarness = Stream.concat(
-                        substitutions.stream().sorted().map(Substitution::label), inertCalls())
-                .toList();
-        if (!leftToHarness.isEmpty()) {
-            parts.add("left to the harness: " + Phrases.first(1, leftToHarness)); // names only the first item
+        List<String> notes = new ArrayList<>(buildNotes);
+        List<String> work = workLeftToPagetwin();
+        if (!work.isEmpty()) {
+            notes.add("left to the harness: " + Phrases.first(1, work));
         }
-        addShortListing(parts, "never called: ", namesOf(uncalled));
-        addShortListing(parts, COUNT_NEVER_ABOVE_ONE, namesOf(executed.functionsNeverCalledWithCountAboveOne()));
-        addShortListing(parts, "lines that never ran: ", executed.linesNotRun());
-        return parts;
+        addShortListing(notes, "never called: ", namesOf(uncalledFunctionsWithStaticLast()));
+        addShortListing(notes, COUNT_NEVER_ABOVE_ONE, namesOf(executed.functionsNeverCalledWithCountAboveOne()));
+        addShortListing(notes, "lines that never ran: ", executed.linesNotRun());
+        return notes;
+    }
+
+    /** The work for which the C code was not tested, because pagetwin ("the harness") did that work or ignored it. */
+    private List<String> workLeftToPagetwin() {
+        Stream<String> substituted = substitutions.stream().sorted().map(Substitution::label);
+        return Stream.concat(substituted, inertCalls()).toList();
+    }
+
+    /** Static functions matter less: often one was never called only because its exported caller was never called. */
+    private Stream<ProbedFunction> uncalledFunctionsWithStaticLast() {
+        return executed.uncalledFunctions()
+                .sorted(Comparator.comparingInt(probed -> probed.function().local() ? 1 : 0));
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
@@ -120,6 +132,7 @@ public final class UntestedCodeReport {
         return reasons;
     }
 
+    /** Whether the changed file is among the compiled ones. The compiler gets a copy of it, with the patch applied. */
     private boolean isCompiled(PatchedSources.Change change) {
         return executed.compiledFiles().contains(change.patchedCopy());
     }
@@ -127,8 +140,8 @@ public final class UntestedCodeReport {
     /** The changed macros, constants and variables that are mentioned by no code that ran. */
     private Stream<String> unusedChangedDefinitions() {
         Set<String> used = new HashSet<>(executed.tokensThatRan());
-        // Linux announces an arch function f with "#define f f". The body of f need not mention that macro. So add the
-        // signature of each function that was called, which makes a call of f count as a use of the macro.
+        // Linux announces an arch's own set_ptes() with "#define set_ptes set_ptes". Only an #ifndef reads that macro,
+        // so no code that ran need mention it. Count it as used if the function, whose signature has the name, ran.
         executed.calledFunctions()
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
         return definitions.describeUnused(executed.compiledFiles(), used).stream();

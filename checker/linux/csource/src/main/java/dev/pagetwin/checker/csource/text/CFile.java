@@ -29,20 +29,25 @@ import java.util.regex.Pattern;
 public final class CFile {
     private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
 
-    /**
-     * Matches a prototype such as {@code int f ( void ) ;} (name in group 1), or a variable such as
-     * {@code extern int x ;} (name in group 2). The text must have one space between tokens.
-     */
-    private static final Pattern DECLARED =
-            Pattern.compile("[\\w *]+ (\\w+) \\( .*|extern [\\w *]+ (\\w+) (?:\\[.*)?;");
+    /** The parser wants a file name. Any name that ends in ".c" will do. */
+    private static final String PLACEHOLDER_NAME = "file.c";
 
-    /**
-     * Matches the start of a definition that the linker does not see. The text must have one space between tokens. In
-     * order, the alternatives match {@code #define}, {@code typedef}, {@code static} or {@code inline static},
-     * <code>struct page {</code>, and an enumerator such as {@code RED} or {@code RED = 1}.
-     */
-    private static final Pattern NOT_GLOBAL =
-            Pattern.compile("#|typedef |(\\w+ )*static |(struct|union) \\w+ \\{|\\w+( =|$)");
+    // The next two patterns match text that has one space between tokens.
+
+    /** Matches a declaration, and captures the declared name. */
+    private static final Pattern DECLARED = Pattern.compile(String.join(
+            "|",
+            "[\\w *]+ (?<function>\\w+) \\( .*", // int f ( void ) ;
+            "extern [\\w *]+ (?<variable>\\w+) (?:\\[.*)?;")); // extern int x ;
+
+    /** Matches the start of a definition that the linker does not see. */
+    private static final Pattern NOT_GLOBAL = Pattern.compile(String.join(
+            "|",
+            "#", // a macro
+            "typedef ",
+            "(\\w+ )*static ", // static, or inline static
+            "(struct|union) \\w+ \\{", // the definition of a type
+            "\\w+( =|$)")); // an enumerator: RED, or RED = 1
 
     private final List<String> lines;
     private final SourceFile parsed;
@@ -51,7 +56,7 @@ public final class CFile {
     /** Reads the text of a C file or header. */
     public CFile(String text) {
         lines = text.lines().toList();
-        parsed = SourceFile.of("file.c", text);
+        parsed = SourceFile.of(PLACEHOLDER_NAME, text);
         scannedDefinitions = ScannedDefinition.scan(lines);
     }
 
@@ -71,7 +76,8 @@ public final class CFile {
         // pagetwin would complain that the file has no functions, before clang could report the real error.
         for (ScannedDefinition definition : scannedDefinitions) {
             if (definition.isFunction()) {
-                signatures.put(definition.name(), joinTokensWithSpaces(definition.head()));
+                String signature = definition.head();
+                signatures.put(definition.name(), joinTokensWithSpaces(signature));
             }
         }
         for (SourceFunction function : parsed.functions()) {
@@ -83,7 +89,7 @@ public final class CFile {
 
     /** The tokens of some code, with one space between them. */
     private static String joinTokensWithSpaces(String code) {
-        return String.join(" ", SourceFile.of("file.c", code).words());
+        return String.join(" ", SourceFile.of(PLACEHOLDER_NAME, code).words());
     }
 
     /** The functions, macros, types and variables that the file defines. */
@@ -109,8 +115,8 @@ public final class CFile {
         for (Unit unit : parsed.units()) {
             Matcher declared = DECLARED.matcher(String.join(" ", unit.words()));
             if (unit.is(Unit.Kind.DECLARATION) && declared.matches()) {
-                String function = declared.group(1);
-                names.add(function != null ? function : String.valueOf(declared.group(2)));
+                String function = declared.group("function");
+                names.add(function != null ? function : String.valueOf(declared.group("variable")));
             }
         }
         return names;

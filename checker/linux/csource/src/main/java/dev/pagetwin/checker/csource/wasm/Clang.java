@@ -39,15 +39,15 @@ public record Clang(Path clang, Path linker) {
                 return new Clang(clang, linker);
             }
         }
-        throw new SourceException(
-                "clang 19 or newer with wasm-ld is not installed: " + "apt-get install clang-19 lld-19");
+        throw new SourceException("clang 19 or newer with wasm-ld is not installed: apt-get install clang-19 lld-19");
     }
 
     /** Whether a clang is version 19 or newer. */
     static boolean isSupported(Path clang) {
         Subprocess.Result result = new Subprocess(List.of(clang.toString(), "-dumpversion"))
                 .run(Path.of(System.getProperty("java.io.tmpdir")), TIMEOUT);
-        return result.succeeded() && result.out().strip().matches("(19|[2-9]\\d)\\..*");
+        String version19To99 = "(19|[2-9]\\d)\\..*"; // such as 19.1.7
+        return result.succeeded() && result.out().strip().matches(version19To99);
     }
 
     /**
@@ -60,7 +60,7 @@ public record Clang(Path clang, Path linker) {
      */
     public void compile(Path source, List<String> options, @Nullable LineProbes probes, Path object)
             throws SourceException {
-        compile(source, /* original= */ source, options, probes, object);
+        compileGenerated(source, /* original= */ source, options, probes, object);
     }
 
     /**
@@ -72,21 +72,20 @@ public record Clang(Path clang, Path linker) {
      * @param original the C file, whose lines {@code probes} records
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
-    public void compile(Path source, Path original, List<String> options, @Nullable LineProbes probes, Path object)
+    public void compileGenerated(
+            Path source, Path original, List<String> options, @Nullable LineProbes probes, Path object)
             throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         if (probes == null) {
             arguments.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
-            run(clang, arguments, object);
+            run(clang, arguments, directoryOf(object));
             return;
         }
         Path assembly = object.resolveSibling(object.getFileName() + ".s");
         arguments.addAll(List.of("-g", "-S", source.toString(), "-o", assembly.toString()));
-        run(clang, arguments, object);
+        run(clang, arguments, directoryOf(object));
         try {
-            int lineCount = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
-                    .lines()
-                    .count();
+            int lineCount = countLines(original);
             Files.writeString(assembly, probes.insertProbes(Files.readString(assembly), original, lineCount));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
@@ -97,7 +96,12 @@ public record Clang(Path clang, Path linker) {
                 .toList();
         List<String> assemble = new ArrayList<>(targetOptions);
         assemble.addAll(List.of("-c", assembly.toString(), "-o", object.toString()));
-        run(clang, assemble, object);
+        run(clang, assemble, directoryOf(object));
+    }
+
+    private static int countLines(Path file) throws IOException {
+        // An old comment may not be valid UTF-8. In ISO 8859-1, every byte is valid.
+        return (int) Files.readString(file, StandardCharsets.ISO_8859_1).lines().count();
     }
 
     /**
@@ -109,7 +113,7 @@ public record Clang(Path clang, Path linker) {
     public void compileToIr(Path source, List<String> options, Path output) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         arguments.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", output.toString()));
-        run(clang, arguments, output);
+        run(clang, arguments, directoryOf(output));
     }
 
     /**
@@ -122,7 +126,7 @@ public record Clang(Path clang, Path linker) {
         List<String> arguments = new ArrayList<>(options);
         Path output = scratch.resolve("preprocessed");
         arguments.addAll(List.of("-E", "-dD", source.toAbsolutePath().toString(), "-o", output.toString()));
-        run(clang, arguments, output);
+        run(clang, arguments, directoryOf(output));
         return Files.readString(output);
     }
 
@@ -153,7 +157,7 @@ public record Clang(Path clang, Path linker) {
         // -M lists the included headers, -MG allows missing ones, and -MF names the output file.
         arguments.addAll(List.of(
                 "-M", "-MG", "-MF", list.toString(), source.toAbsolutePath().toString()));
-        run(clang, arguments, list);
+        run(clang, arguments, directoryOf(list));
         try {
             // The output is a make rule, whose words are separated by white space and backslashes. Headers that were
             // found have absolute paths, and missing headers do not.
@@ -172,24 +176,27 @@ public record Clang(Path clang, Path linker) {
      */
     public void link(List<Path> objects, List<String> options, Path module) throws SourceException {
         List<String> arguments = new ArrayList<>(List.of(
-                "--no-entry",
-                "--stack-first",
+                "--no-entry", // there is no main()
+                "--stack-first", // so that a stack overflow traps, and does not overwrite the globals
                 "--import-undefined",
                 "--fatal-warnings",
-                "--error-limit=0",
-                "--export=__stack_pointer"));
+                "--error-limit=0", // report all errors
+                "--export=__stack_pointer")); // WasmInstance restores it after each call
         arguments.addAll(options);
         objects.forEach(object -> arguments.add(object.toString()));
         arguments.addAll(List.of("-o", module.toString()));
-        run(linker, arguments, module);
+        run(linker, arguments, directoryOf(module));
     }
 
-    /** Runs clang or the linker in the directory of {@code output}, and throws its diagnostics if it fails. */
-    private static void run(Path program, List<String> options, Path output) throws SourceException {
+    private static Path directoryOf(Path file) {
+        return Path.of(String.valueOf(file.toAbsolutePath().getParent()));
+    }
+
+    /** Runs clang or the linker, and throws its diagnostics if it fails. */
+    private static void run(Path program, List<String> options, Path workingDirectory) throws SourceException {
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(options);
-        Subprocess.Result result = new Subprocess(command)
-                .run(Path.of(String.valueOf(output.toAbsolutePath().getParent())), TIMEOUT);
+        Subprocess.Result result = new Subprocess(command).run(workingDirectory, TIMEOUT);
         if (!result.succeeded()) {
             List<String> lines = result.err().lines().toList();
             throw new SourceException(lines.isEmpty() ? List.of(program + ": " + result.errorLine()) : lines);

@@ -20,9 +20,6 @@ public final class ForwardingMemory implements Memory {
     /** The address at which the forwarded range starts. pagetwin's own C files must use the same address. */
     public static final int FORWARDED_BASE = 0x60000000;
 
-    /** The mask that selects all 64 bits. */
-    private static final long WHOLE_WORD = -1;
-
     /** The backing store of the forwarded range. */
     public interface ForwardedWords {
         /** Reads a 64-bit word. Index 0 is the word at {@link ForwardingMemory#FORWARDED_BASE}. */
@@ -54,16 +51,14 @@ public final class ForwardingMemory implements Memory {
         return forwardedWords.read(wordIndex(address)) >>> bitOffset(address);
     }
 
-    /**
-     * Writes the low bytes of {@code value} at this address. {@code mask} gives their number: 0xffff writes two bytes.
-     * Only a write of less than a whole word reads the old word.
-     */
-    private void writeForwarded(int address, long value, long mask) {
-        requireOneWord(address, Long.bitCount(mask) / Byte.SIZE);
+    /** Writes the low bytes of {@code value} at this address. Only a write of less than a word reads the old word. */
+    private void writeForwarded(int address, long value, int bytes) {
+        requireOneWord(address, bytes);
         int index = wordIndex(address);
         int shift = bitOffset(address);
+        long mask = -1L >>> (Long.SIZE - Byte.SIZE * bytes); // 0xffff for two bytes
         // The bits of the old word that lie outside the written bytes.
-        long keptBits = mask == WHOLE_WORD ? 0 : forwardedWords.read(index) & ~(mask << shift);
+        long keptBits = bytes == Long.BYTES ? 0 : forwardedWords.read(index) & ~(mask << shift);
         forwardedWords.write(index, keptBits | ((value & mask) << shift));
     }
 
@@ -105,7 +100,7 @@ public final class ForwardingMemory implements Memory {
         if (address < FORWARDED_BASE) {
             ram.writeLong(address, value);
         } else {
-            writeForwarded(address, value, WHOLE_WORD);
+            writeForwarded(address, value, Long.BYTES);
         }
     }
 
@@ -114,7 +109,7 @@ public final class ForwardingMemory implements Memory {
         if (address < FORWARDED_BASE) {
             ram.writeI32(address, value);
         } else {
-            writeForwarded(address, value, 0xffffffffL);
+            writeForwarded(address, value, Integer.BYTES);
         }
     }
 
@@ -123,7 +118,7 @@ public final class ForwardingMemory implements Memory {
         if (address < FORWARDED_BASE) {
             ram.writeShort(address, value);
         } else {
-            writeForwarded(address, value, 0xffff);
+            writeForwarded(address, value, Short.BYTES);
         }
     }
 
@@ -132,7 +127,7 @@ public final class ForwardingMemory implements Memory {
         if (address < FORWARDED_BASE) {
             ram.writeByte(address, value);
         } else {
-            writeForwarded(address, value, 0xff);
+            writeForwarded(address, value, Byte.BYTES);
         }
     }
 

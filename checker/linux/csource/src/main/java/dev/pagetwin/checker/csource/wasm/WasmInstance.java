@@ -54,7 +54,7 @@ public final class WasmInstance {
 
     private static final long[] NO_RESULT = {};
 
-    private final WasmModule code;
+    private final WasmModule module;
     private final Instance instance;
     /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
@@ -63,8 +63,9 @@ public final class WasmInstance {
     private final @Nullable ProbeVariables probes;
 
     /** The set that receives the numbers of the executed lines; null while tracing is off. */
-    private @Nullable BitSet trace;
+    private @Nullable BitSet tracedLines;
 
+    /** True during {@link #inspect}. Import handlers ask for this, to tell those calls from the calls under test. */
     private boolean inspecting;
 
     /**
@@ -75,22 +76,22 @@ public final class WasmInstance {
      * @param memory creates the memory
      */
     public WasmInstance(
-            WasmModule code, int pages, Map<String, ImportHandler> handlers, Function<MemoryLimits, Memory> memory) {
-        this.code = code;
+            WasmModule module, int pages, Map<String, ImportHandler> handlers, Function<MemoryLimits, Memory> memory) {
+        this.module = module;
         List<ImportFunction> hostFunctions = new ArrayList<>();
-        for (WasmModule.Import imported : code.imports()) {
+        for (WasmModule.Import imported : module.imports()) {
             hostFunctions.add(hostFunction(imported, handlers.get(imported.name())));
         }
-        this.instance = Instance.builder(code.module())
+        this.instance = Instance.builder(module.module())
                 .withImportValues(
                         ImportValues.builder().withFunctions(hostFunctions).build())
                 .withMemoryLimits(new MemoryLimits(pages, pages))
                 .withMemoryFactory(memory)
-                .withMachineFactory(code.machine())
+                .withMachineFactory(module.machine())
                 .build();
         this.stackPointer =
-                code.hasExport("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
-        LineProbes lineProbes = code.lineProbes();
+                module.hasExport("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
+        LineProbes lineProbes = module.lineProbes();
         this.probes = lineProbes == null ? null : new ProbeVariables(instance, lineProbes);
     }
 
@@ -137,57 +138,65 @@ public final class WasmInstance {
      */
     private long call(ExportFunction function, long[] arguments) {
         long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
-        int outerSteps = 0;
+        int outerSteps = probes == null ? 0 : probes.remainingSteps();
         if (probes != null) {
-            outerSteps = probes.remainingSteps();
             probes.setRemainingSteps(LineProbes.STEP_LIMIT);
         }
         try {
             long[] result = function.apply(arguments);
             return result == null || result.length == 0 ? 0 : result[0];
-        } catch (WasmEngineException e) {
-            throw toTrap(e);
-        } catch (Trap e) {
-            // Java code that C has called threw this. If it comes from a nested call into C, it already has its line.
-            throw isFromToTrap(e) ? e : toTrap(e);
-        } catch (Unsupported e) {
-            // The C code has used a kernel feature that pagetwin does not model. Borrow the message of a Trap, because
-            // it includes the source line.
-            throw new Unsupported(List.of(
-                    String.valueOf(toTrap(e).getMessage()),
-                    "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
+        } catch (WasmEngineException | Trap | Unsupported failure) {
+            throw withLocation(failure);
         } finally {
-            if (stackPointer != null) {
-                stackPointer.setValue(outerStack);
-            }
-            if (probes != null) {
-                probes.setRemainingSteps(outerSteps);
-                if (trace != null) {
-                    probes.moveExecutedLinesTo(trace);
-                }
-            }
+            restoreOuterCall(outerStack, outerSteps);
+            collectTracedLines();
         }
     }
 
-    /** Wraps a failure in a {@link Trap} that has its source line, its reason and the C call stack. */
-    private Trap toTrap(RuntimeException e) {
+    private void restoreOuterCall(long outerStack, int outerSteps) {
+        if (stackPointer != null) {
+            stackPointer.setValue(outerStack);
+        }
+        if (probes != null) {
+            probes.setRemainingSteps(outerSteps);
+        }
+    }
+
+    private void collectTracedLines() {
+        if (probes != null && tracedLines != null) {
+            probes.moveExecutedLinesTo(tracedLines);
+        }
+    }
+
+    /** Turns the failure of a call into an exception that says where in the C code it happened. */
+    private RuntimeException withLocation(RuntimeException failure) {
+        if (failure instanceof Unsupported) {
+            // The C code has used a kernel feature that pagetwin does not model.
+            return new Unsupported(List.of(
+                    describe(failure),
+                    "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
+        }
+        return isLocatedByNestedCall(failure) ? failure : new Trap(describe(failure), failure);
+    }
+
+    /** Whether {@link #withLocation} has already wrapped the original failure, in a nested call into C. */
+    private static boolean isLocatedByNestedCall(RuntimeException failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof Trap && (cause instanceof Trap || cause instanceof WasmEngineException);
+    }
+
+    /** The source line, the reason and the C call stack: {@code a.c:7: double kfree, in callee < caller}. */
+    private String describe(RuntimeException failure) {
         boolean ranOutOfSteps = probes != null && probes.remainingSteps() == 0;
         // The engine adds details after "out of bounds memory access:". Drop them.
         String reason = ranOutOfSteps
                 ? "did not return after " + LineProbes.STEP_LIMIT + " lines"
-                : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
+                : String.valueOf(failure.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
         String location = probes == null ? "" : probes.currentLocation();
-        List<String> functions = code.callStackOf(e);
-        return new Trap(
-                (location.isEmpty() ? "" : location + ": ")
-                        + reason
-                        + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions)),
-                e);
-    }
-
-    /** Whether {@link #toTrap} has made this trap. Such a trap has the original failure as its cause. */
-    private static boolean isFromToTrap(Trap trap) {
-        return trap.getCause() instanceof Trap || trap.getCause() instanceof WasmEngineException;
+        List<String> functions = module.callStackOf(failure);
+        return (location.isEmpty() ? "" : location + ": ")
+                + reason
+                + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions));
     }
 
     /**
@@ -195,8 +204,8 @@ public final class WasmInstance {
      * Null turns that off. Returns the set that was in use before.
      */
     public @Nullable BitSet traceLinesInto(@Nullable BitSet executedLines) {
-        BitSet previous = trace;
-        trace = executedLines;
+        BitSet previous = tracedLines;
+        tracedLines = executedLines;
         if (executedLines != null && probes != null) {
             probes.forgetExecutedLines();
         }
