@@ -82,7 +82,7 @@ public final class Meeting {
 
             case "shmem" -> page -> page.offset() != null; // the page has an offset in the shmem file
             case "split" -> FeatureSigns::isIsolatedForSplit;
-            case "thp" -> page -> page.space().leafOf(page.va()) != null; // a PMD maps the page
+            case "thp" -> page -> page.space().pmdStartOf(page.va()) != null; // a PMD maps the page
             case "collapse" -> FeatureSigns::isCollapsed;
             case "zero-page" ->
                 WITHOUT_FOLIO.containsAll(features) ? UserPage::mapsZeroPage : FeatureSigns::usesZeroPage;

@@ -188,7 +188,7 @@ public final class StepShow {
 
     /** Tells the user about the parts of the design that the steps have left untested. */
     private void printUntestedParts(Design design) {
-        for (TestResult gap : DesignCoverage.gapResults(design)) {
+        for (TestResult gap : DesignCoverage.resultsForUntestedParts(design)) {
             command.out().println(COMMENT + Output.oneLine(gap.text()));
             gap.detail().lines().forEach(line -> command.out().println((COMMENT + line).stripTrailing()));
         }

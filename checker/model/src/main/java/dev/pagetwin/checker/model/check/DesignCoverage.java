@@ -42,7 +42,7 @@ public final class DesignCoverage {
     }
 
     /** One INCONCLUSIVE result that lists the design's gaps, or an empty list if the design has no gaps. */
-    public static List<TestResult> gapResults(Design design) {
+    public static List<TestResult> resultsForUntestedParts(Design design) {
         List<String> untested = design.untestedParts();
         if (untested.isEmpty()) {
             return List.of();

@@ -112,7 +112,7 @@ public record ExhaustiveCheck(
 
     /** Reports the design's untested parts, and why the searches were skipped. */
     private RunResult skippedResult(String reason) {
-        List<TestResult> tests = new ArrayList<>(DesignCoverage.gapResults(design));
+        List<TestResult> tests = new ArrayList<>(DesignCoverage.resultsForUntestedParts(design));
         tests.add(ModelVerdicts.judge(new Inapplicable("exhaustive search", reason)));
         return new RunResult(tests, /* summary= */ List.of());
     }

@@ -55,7 +55,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
         if (!failed) {
             // If important parts of the design were not tested, this makes the verdict INCONCLUSIVE.
-            tests.addAll(DesignCoverage.gapResults(design));
+            tests.addAll(DesignCoverage.resultsForUntestedParts(design));
         }
         boolean filesChooseDesigns = selected == null && !files.stream().allMatch(StepFileRunner::isStepFile);
         String subject = filesChooseDesigns ? "the design that each file names" : ScopeSummary.describeDesign(design);

@@ -195,7 +195,7 @@ public final class DesignColumn implements Column {
         return runsInTable.failedCases();
     }
 
-    long runsInTable() {
+    long countRunsInTable() {
         return runsInTable.runsShown();
     }
 

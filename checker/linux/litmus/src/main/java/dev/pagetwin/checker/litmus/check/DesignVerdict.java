@@ -82,7 +82,7 @@ public record DesignVerdict(DesignColumn column) {
                             + Phrases.count(test.cases().size(), "case")));
         }
         return LitmusVerdicts.judge(
-                new Outcomes(column.table(), unmetClaims, column.runsInTable(), column.isInterrupted(), modelLimits()));
+                new Outcomes(column.table(), unmetClaims, column.countRunsInTable(), column.isInterrupted(), modelLimits()));
     }
 
     /** Collects the reasons why the model's answer may be incomplete: runs that were not made, and unknown facts. */

@@ -213,7 +213,7 @@ public final class LitmusDesigns {
     /** A result for each design that has code which no test has executed. */
     private List<TestResult> resultsForUntestedCode() {
         List<TestResult> results = new ArrayList<>();
-        designs.forEach(subject -> results.addAll(DesignCoverage.gapResults(subject.design)));
+        designs.forEach(subject -> results.addAll(DesignCoverage.resultsForUntestedParts(subject.design)));
         return results;
     }
 }

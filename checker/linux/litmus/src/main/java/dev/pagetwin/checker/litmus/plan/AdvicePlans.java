@@ -165,7 +165,7 @@ final class AdvicePlans {
      */
     static Plan adviseHugePages(PageRange range) {
         return range.forEachPage(va -> withState(m -> {
-            Va pmdStart = m.mm(range.mm()).leafOf(va);
+            Va pmdStart = m.mm(range.mm()).pmdStartOf(va);
             if (pmdStart == null) {
                 return DO_NOTHING;
             }

@@ -223,7 +223,7 @@ public final class Projection {
             return DiagramState.CONT_EMPTY;
         }
         Mm process = m.mm(mm);
-        boolean isPmdMapped = process.leafOf(block.get(0)) != null;
+        boolean isPmdMapped = process.pmdStartOf(block.get(0)) != null;
         if (isPmdMapped) {
             return null;
         }

@@ -27,7 +27,7 @@ public final class ModelPages {
             return AbstractPage.EMPTY;
         }
         Pte pte = m.mm(mm).ptes().get(va);
-        boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
+        boolean isPmdMapped = m.mm(mm).pmdStartOf(va) != null;
         if (pte instanceof Pte.Present present) {
             return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
         }
