@@ -59,6 +59,8 @@ final class CheckCommand extends TargetCommand {
     /** With {@code --for}, the seed is a random number below this limit, so that it is easy to type again. */
     private static final int RANDOM_SEED_LIMIT = 1_000_000;
 
+    private static final String[] OPTIONS_THAT_NEED_SOURCE = {"--features", "--preset"};
+
     @ArgGroup
     private BudgetOptions budgetOptions = new BudgetOptions();
 
@@ -134,12 +136,14 @@ final class CheckCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
-        target.chooseTarget(this, /* onlyForSource...= */ "--features", "--preset");
+        target.chooseTarget(this, OPTIONS_THAT_NEED_SOURCE);
         return target.bootsKernel() ? checkKernel() : checkSource();
     }
 
     private int checkSource() {
+        // The first argument ends the error message: "--run: has no effect unless a kernel is booted".
         rejectOptions("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
+        // These options move the search to a Spark cluster, but the C files exist only on this machine.
         rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
             // A "design" is an implementation under test. Here it is the compiled C files.
@@ -192,15 +196,23 @@ final class CheckCommand extends TargetCommand {
      * @throws BadInput if {@code --strategy} names an unknown strategy
      */
     private Set<Strategy> chosenStrategies() {
-        Set<Strategy> chosen = EnumSet.allOf(Strategy.class);
-        List<String> names = chosen.stream().map(Strategy::toString).toList();
+        if (strategies.isEmpty()) {
+            return EnumSet.allOf(Strategy.class);
+        }
+        Set<Strategy> chosen = EnumSet.noneOf(Strategy.class);
         for (String name : strategies) {
-            if (!names.contains(name)) {
-                throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
+            chosen.add(strategyNamed(name));
+        }
+        return chosen;
+    }
+
+    private static Strategy strategyNamed(String name) {
+        for (Strategy strategy : Strategy.values()) {
+            if (strategy.toString().equals(name)) {
+                return strategy;
             }
         }
-        chosen.removeIf(strategy -> !strategies.isEmpty() && !strategies.contains(strategy.toString()));
-        return chosen;
+        throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", new StrategyNames()));
     }
 
     /** The values of {@code --strategy}, for picocli's help and shell completion. */

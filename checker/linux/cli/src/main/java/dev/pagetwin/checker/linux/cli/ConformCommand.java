@@ -47,8 +47,8 @@ import picocli.CommandLine.Parameters;
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
         footer = {"", "Example:", "  pagetwin linux conform --kernel 6.12"})
 final class ConformCommand extends Command {
-    /** The argument that stands for all workloads that {@code --record} needs. CI runs these workloads. */
-    private static final String RECORDED = "recorded";
+    /** A name that the user can give in place of listing the workloads that {@code --record} needs. CI runs these. */
+    private static final String ARROW_WORKLOADS = "recorded";
 
     @Parameters(
             paramLabel = "WORKLOAD",
@@ -69,7 +69,7 @@ final class ConformCommand extends Command {
             names = "--record",
             paramLabel = "FILE",
             description = "If the run passes, write the arrows of the state diagrams that Linux took.")
-    private @Nullable Path recording;
+    private @Nullable Path arrowsFile;
 
     /**
      * @throws BadInput if a workload is unknown, or the model does not describe this release of Linux
@@ -77,25 +77,23 @@ final class ConformCommand extends Command {
      */
     @Override
     public Integer call() {
-        Output.checkWritableFile("--record", recording);
-        if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
-            throw new BadInput("--record: needs " + RECORDED + ", not only " + String.join(", ", names));
+        Output.checkWritableFile("--record", arrowsFile);
+        if (arrowsFile != null && !isChosen(ARROW_WORKLOADS)) {
+            throw new BadInput("--record: needs " + ARROW_WORKLOADS + ", not only " + String.join(", ", names));
         }
-        List<KernelWorkload> workloads = workloads();
-        Setup.Prepared prepared;
+        List<KernelWorkload> workloads = chosenWorkloads();
+        Setup.Prepared bootableKernel;
         ConformanceReport report;
         try (ProgressReporter progress = progressReporter("conform")) {
-            prepared = kernel.prepare(cache.cache(), this, progress);
-            report = compare(workloads, prepared, progress);
+            bootableKernel = kernel.prepare(cache.cache(), this, progress);
+            report = compare(workloads, bootableKernel, progress);
         } catch (GuestException | Runner.Crash e) {
             throw new Unsupported(String.valueOf(e.getMessage()));
         }
-        TestResult result =
-                VerdictTable.judge(ModelComparison.of(report, prepared.image().release()));
-        Path recordFile = recording;
-        if (recordFile != null && result.verdict() == Verdict.PASS) {
-            String release = prepared.image().release();
-            Output.write(recordFile, report.results().arrowsSeenOnLinux(release).text());
+        String release = bootableKernel.image().release();
+        TestResult result = VerdictTable.judge(ModelComparison.of(report, release));
+        if (result.verdict() == Verdict.PASS) {
+            writeArrowsIfRequested(report, release);
         }
         if (verbose) {
             print(report.stateLines());
@@ -107,49 +105,62 @@ final class ConformCommand extends Command {
         return result.verdict().exitCode();
     }
 
+    private void writeArrowsIfRequested(ConformanceReport report, String release) {
+        Path file = arrowsFile;
+        if (file != null) {
+            Output.write(file, report.results().arrowsSeenOnLinux(release).text());
+        }
+    }
+
     /** The workloads and litmus tests that the user has named, or by default all. */
-    private List<KernelWorkload> workloads() {
+    private List<KernelWorkload> chosenWorkloads() {
         List<KernelWorkload> workloads = new ArrayList<>();
         for (KernelWorkload workload : KernelWorkload.standard()) {
-            if (isChosen(workload.name()) || (workload.recordsArrows() && isChosen(RECORDED))) {
+            if (isChosen(workload.name()) || (workload.recordsArrows() && isChosen(ARROW_WORKLOADS))) {
                 workloads.add(workload);
             }
         }
         // Add the chosen litmus tests from pagetwin's repository.
         workloads.addAll(LitmusWorkloads.fromRepository(this::isChosen));
+        rejectUnknownNames(workloads);
+        return workloads;
+    }
+
+    private void rejectUnknownNames(List<KernelWorkload> found) {
+        List<String> foundNames = found.stream().map(KernelWorkload::name).toList();
         for (String name : names) {
-            boolean isWorkload =
-                    workloads.stream().anyMatch(workload -> workload.name().equals(name));
-            if (!isWorkload && !name.equals(RECORDED)) {
+            if (!foundNames.contains(name) && !name.equals(ARROW_WORKLOADS)) {
                 throw new BadInput("conform: found '" + name
                         + "', expected a workload such as zram, or a litmus test such as adi/fork");
             }
         }
-        return workloads;
     }
 
+    /** Whether the user has given this name. Giving no names chooses everything. */
     private boolean isChosen(String name) {
         return names.isEmpty() || names.contains(name);
     }
 
     /** Boots the kernel, and runs each workload on it and in the model. */
-    private ConformanceReport compare(List<KernelWorkload> workloads, Setup.Prepared prepared, Progress progress) {
-        LinuxRelease release = LinuxRelease.ofKernel(prepared.image().release());
+    private ConformanceReport compare(
+            List<KernelWorkload> workloads, Setup.Prepared bootableKernel, Progress progress) {
+        LinuxRelease release = LinuxRelease.ofKernel(bootableKernel.image().release());
         if (release == null) {
-            throw new BadInput("--kernel: found " + prepared.image().release()
+            throw new BadInput("--kernel: found " + bootableKernel.image().release()
                     + ", expected a release that the model follows, such as 6.12 or 7.3");
         }
         progress.at("reading the kernel's layout", /* done= */ 0, /* total= */ 0);
-        try (ObservedKernel linux = ObservedKernel.boot(prepared.vm())) {
-            // UsualChoices makes the model choose as this release usually does, wherever a kernel has a choice.
+        try (ObservedKernel linux = ObservedKernel.boot(bootableKernel.vm())) {
+            // The model allows several behaviours for some calls. UsualChoices picks the one typical of this release.
             Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
             for (KernelWorkload workload : workloads) {
                 conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);
-            // The model differs from Linux in some known ways, called limits. The report lists the limits that no
-            // workload has shown. That list means something only if all workloads have run.
-            return names.isEmpty() ? report : report.withoutUnseenTitles();
+            // The report points out known differences between Linux and the model that no longer occur. After a partial
+            // run it must not, because a workload that was left out might still show them.
+            boolean ranAllWorkloads = names.isEmpty();
+            return ranAllWorkloads ? report : report.withoutUnseenTitles();
         }
     }
 }

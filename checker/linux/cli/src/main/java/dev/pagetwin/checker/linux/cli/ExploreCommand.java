@@ -55,11 +55,15 @@ final class ExploreCommand extends TargetCommand {
     /** The depth on a kernel if the user has chosen the start states. */
     private static final int DEPTH_FROM_CHOSEN_STATES = 2;
 
+    private static final String[] OPTIONS_THAT_NEED_SOURCE = {
+        "--features", "--preset", "--symmetry", "--max-states", "--table"
+    };
+
     @Mixin
     private TargetOptions target = new TargetOptions();
 
     @Mixin
-    private ExhaustiveOptions search = new ExhaustiveOptions();
+    private ExhaustiveOptions searchOptions = new ExhaustiveOptions();
 
     @Mixin
     private CompareOptions comparison = new CompareOptions();
@@ -74,6 +78,7 @@ final class ExploreCommand extends TargetCommand {
     @Option(names = "--verbose", description = "Print all that was and was not reached.")
     private boolean verbose;
 
+    /** The limit on the length of a run: in system calls on a kernel, and in steps of the model for C files. */
     @Option(
             names = "--depth",
             paramLabel = "N",
@@ -111,15 +116,16 @@ final class ExploreCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output is not writable */
     @Override
     public Integer call() {
-        target.chooseTarget(
-                this, /* onlyForSource...= */ "--features", "--preset", "--symmetry", "--max-states", "--table");
+        target.chooseTarget(this, OPTIONS_THAT_NEED_SOURCE);
         return target.bootsKernel() ? exploreKernel() : exploreSource();
     }
 
     private int exploreSource() {
         rejectOptions("unless a kernel is booted", "--state", "--checkpoint", "--resume");
+        // These options move the search to a Spark cluster, but the C files exist only on this machine.
         rejectOptions("with --source, whose files are only here", "--engine", "--master", "--conf");
-        search.checkWritable();
+        searchOptions.checkWritable();
+        // --threads sets the explorer's workers directly, so it is not passed to reports.run() as well.
         int workers = threads == null ? Options.defaults().workers() : threads;
         int maxSteps = depth == null ? ExplorationSettings.NO_DEPTH_LIMIT : depth;
         return reports.run(
@@ -134,8 +140,8 @@ final class ExploreCommand extends TargetCommand {
     /** Compiles the C files into a "design", an implementation that runs on the model, and explores that design. */
     private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
         SourceDesign design = target.sources().compileDesign();
-        ExhaustiveCheck check =
-                search.newCheck(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
+        ExhaustiveCheck check = searchOptions.newCheck(
+                design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
         NewFailureWriter failureWriter = new NewFailureWriter(design, context);
         RunResult result = check.run(
                 new Explorer(Options.defaults().withWorkers(workers)),

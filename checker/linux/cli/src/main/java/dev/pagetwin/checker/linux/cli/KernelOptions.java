@@ -34,7 +34,7 @@ final class KernelOptions {
             description =
                     "Test a kernel under QEMU: a stock version such as 6.12, 7.3-16k or newest, or your own Image, build tree "
                             + "or Debian package. Repeat it for a kernel of several packages, or in run to compare kernels.")
-    private List<String> kernel = new ArrayList<>();
+    private List<String> kernelArguments = new ArrayList<>();
 
     @Option(
             names = "--modules",
@@ -53,7 +53,7 @@ final class KernelOptions {
     private List<String> settingTexts = new ArrayList<>();
 
     @Mixin
-    private SetupOptions host = new SetupOptions();
+    private SetupOptions setupOptions = new SetupOptions();
 
     /**
      * Fetches and builds what the selected kernel needs. Messages about this go to stderr, so that stdout is the same
@@ -71,7 +71,7 @@ final class KernelOptions {
         }
         List<Setting> parsed = settings();
         try {
-            Setup.Prepared prepared = setup(cache, command, progress).prepare(kernel, modules);
+            Setup.Prepared prepared = setup(cache, command, progress).prepare(kernelArguments, modules);
             return new Setup.Prepared(
                     prepared.image(), prepared.vm().withParameters(append).withSettings(parsed));
         } catch (SetupException e) {
@@ -87,11 +87,11 @@ final class KernelOptions {
             command.err().println(line);
             command.err().flush();
         };
-        return host.setup(cache, printToStderr, progress, command.stop());
+        return setupOptions.setup(cache, printToStderr, progress, command.stop());
     }
 
     Mirror mirror() {
-        return host.mirror();
+        return setupOptions.mirror();
     }
 
     String kernelParameters() {
@@ -104,10 +104,15 @@ final class KernelOptions {
 
     /** The values of {@code --kernel} that are paths. */
     List<Path> paths() {
-        return kernel.stream()
-                .filter(value -> BuiltKernel.isGivenAsPaths(List.of(value)))
+        return kernelArguments.stream()
+                .filter(KernelOptions::isPath)
                 .map(Path::of)
                 .toList();
+    }
+
+    /** Whether one value of {@code --kernel} is a path, and not a version such as 6.12. */
+    private static boolean isPath(String argument) {
+        return BuiltKernel.isGivenAsPaths(List.of(argument));
     }
 
     /**
@@ -117,20 +122,20 @@ final class KernelOptions {
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several kernels
      */
     Map<String, KernelOptions> splitByKernel() {
-        if (kernel.size() < 2 || kernel.stream().allMatch(name -> name.endsWith(".deb"))) {
-            return Map.of(String.join(" ", kernel), this);
+        if (kernelArguments.size() < 2 || kernelArguments.stream().allMatch(name -> name.endsWith(".deb"))) {
+            return Map.of(String.join(" ", kernelArguments), this);
         }
         if (modules != null) {
-            throw new BadInput(
-                    "--modules: takes one --kernel, not " + kernel.size() + "; a build tree has its own modules");
+            throw new BadInput("--modules: takes one --kernel, not " + kernelArguments.size()
+                    + "; a build tree has its own modules");
         }
         Map<String, KernelOptions> byName = new LinkedHashMap<>();
-        for (String name : kernel) {
+        for (String name : kernelArguments) {
             KernelOptions single = new KernelOptions();
-            single.kernel = List.of(name);
+            single.kernelArguments = List.of(name);
             single.append = append;
             single.settingTexts = settingTexts;
-            single.host = host;
+            single.setupOptions = setupOptions;
             if (byName.put(Output.oneLine(name), single) != null) {
                 throw new BadInput("--kernel: " + name + " is given twice");
             }
@@ -140,19 +145,19 @@ final class KernelOptions {
 
     /** Whether a version was given, and not a path. */
     boolean isStock() {
-        return isKernelGiven() && !BuiltKernel.isGivenAsPaths(kernel);
+        return isKernelGiven() && !BuiltKernel.isGivenAsPaths(kernelArguments);
     }
 
     /** These options as the text of a shell command, for the line that says how to replay a failure. */
     String shellOptions() {
-        return (shellOptions("--kernel", kernel)
-                        + shellOption("--modules", modules)
-                        + shellOption("--append", append)
-                        + shellOptions("--set", settingTexts))
-                .strip();
+        String text = repeatedShellOption("--kernel", kernelArguments)
+                + shellOption("--modules", modules)
+                + shellOption("--append", append)
+                + repeatedShellOption("--set", settingTexts);
+        return text.strip();
     }
 
-    private static String shellOptions(String option, List<String> values) {
+    private static String repeatedShellOption(String option, List<String> values) {
         return values.stream().map(value -> shellOption(option, value)).collect(Collectors.joining());
     }
 
@@ -172,6 +177,6 @@ final class KernelOptions {
 
     /** Whether {@code --kernel} was given. */
     boolean isKernelGiven() {
-        return !kernel.isEmpty();
+        return !kernelArguments.isEmpty();
     }
 }

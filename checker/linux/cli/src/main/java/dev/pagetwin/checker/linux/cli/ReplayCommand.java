@@ -4,6 +4,8 @@ import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.cli.source.SourceRunner;
 import dev.pagetwin.checker.linux.run.DebugRequest;
@@ -42,7 +44,7 @@ final class ReplayCommand extends TargetCommand {
     private boolean gdb;
 
     @Option(names = "--before", paramLabel = "CALL", description = "With --gdb: stop before the call of this number.")
-    private @Nullable Integer before;
+    private @Nullable Integer stopBeforeCall;
 
     @Option(
             names = "--debug-info",
@@ -62,9 +64,6 @@ final class ReplayCommand extends TargetCommand {
                     "With --source: directory for the counterexample of a step file that fails. Default: the current one.")
     private @Nullable Path out;
 
-    /** Whether the arguments, with directories expanded, name exactly one file. */
-    private boolean hasOneFile;
-
     @Mixin
     private TargetOptions target = new TargetOptions();
 
@@ -73,6 +72,9 @@ final class ReplayCommand extends TargetCommand {
 
     @Mixin
     private Reports reports = new Reports();
+
+    /** Not an option: {@link #call} sets this to whether the arguments, with directories expanded, name one file. */
+    private boolean hasOneFile;
 
     /**
      * @throws BadInput if the options conflict, a file does not suit the target, or {@code --gdb} is given several
@@ -90,9 +92,8 @@ final class ReplayCommand extends TargetCommand {
             rejectOptions("without --source", "--out");
             rejectStepFiles(inputs);
         }
-        // Check a single counterexample now, before a kernel is built or C files are compiled for it.
-        if (hasOneFile && (target.bootsKernel() || !StepFileRunner.isStepFile(inputs.get(0)))) {
-            target.validateCounterexample(inputs.get(0));
+        if (hasOneFile) {
+            validateBeforeBuilding(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());
         return reports.run(
@@ -101,15 +102,26 @@ final class ReplayCommand extends TargetCommand {
                 /* seed= */ 0,
                 /* threads= */ null,
                 out,
-                context -> {
-                    if (target.bootsKernel()) {
-                        return target.kernelOpener(this, context)
-                                .prepare(KernelSearchChoice.NONE)
-                                .replay(inputs, debug, context);
-                    }
-                    SourceDesign design = target.sources().compileDesign();
-                    return new SourceRunner(design, comparison.of(design), context).replay(inputs);
-                });
+                context -> replay(inputs, debug, context));
+    }
+
+    /** Rejects a bad counterexample now, so that the user need not wait for a kernel or C files to be compiled. */
+    private void validateBeforeBuilding(Path file) {
+        // --source also takes a step file, which must not be parsed as a counterexample.
+        boolean isStepFileForSource = !target.bootsKernel() && StepFileRunner.isStepFile(file);
+        if (!isStepFileForSource) {
+            target.validateCounterexample(file);
+        }
+    }
+
+    private RunResult replay(List<Path> inputs, DebugRequest debug, RunContext context) {
+        if (target.bootsKernel()) {
+            return target.kernelOpener(this, context)
+                    .prepare(KernelSearchChoice.NONE)
+                    .replay(inputs, debug, context);
+        }
+        SourceDesign design = target.sources().compileDesign();
+        return new SourceRunner(design, comparison.of(design), context).replay(inputs);
     }
 
     private static void rejectStepFiles(List<Path> inputs) {
@@ -132,20 +144,22 @@ final class ReplayCommand extends TargetCommand {
         if (fileCount != 1) {
             throw new BadInput("--gdb: takes one counterexample, not " + fileCount);
         }
-        if (target.sources().treeToBuild() == null) {
+        if (!target.buildsKernel()) {
             rejectOptions("unless --tree builds a kernel", "--debug-info");
         }
-        return new DebugRequest(new DebugRequest.Gdb(
-                before, debugInfo.stream().map(Path::normalize).toList(), line -> {
-                    err().println(line);
-                    err().flush();
-                }));
+        List<Path> filesWithDebugInfo = debugInfo.stream().map(Path::normalize).toList();
+        return new DebugRequest(new DebugRequest.Gdb(stopBeforeCall, filesWithDebugInfo, this::printToStderr));
     }
 
-    /** Whether the output has a line for the result of each file. */
+    private void printToStderr(String line) {
+        err().println(line);
+        err().flush();
+    }
+
+    /** Whether the report is a list of the files' results, instead of a summary. */
     @Override
     protected boolean listsEveryTest() {
-        // With --quiet, the lines of passing files are filtered out later. So true then prints just the failures.
+        // --quiet should still show new failures. It hides a summary entirely, but keeps them in a list.
         return hasOneFile || verbose || target.bootsKernel() || root().quiet();
     }
 }

@@ -42,6 +42,9 @@ final class SetupCommand extends Command {
     private static final List<String> DEFAULT_KERNELS = List.of("6.1", "6.12", "newest");
     private static final String DEFAULT_TREE_VERSION = "6.12";
 
+    /** The value that picocli gives to {@code --kconfig} if no FILE follows it. */
+    private static final String KCONFIG_WITHOUT_FILE = "";
+
     /** The options that only concern downloads. */
     private static final String[] FETCH_OPTIONS = {
         "--kernel", "--qemu", "--fetch-tools", "--tree", "--no-sandbox", "--mirror", "--allow-expired"
@@ -75,9 +78,9 @@ final class SetupCommand extends Command {
     private @Nullable Path tree;
 
     @Mixin
-    private SetupOptions host = new SetupOptions();
+    private SetupOptions setupOptions = new SetupOptions();
 
-    /** Null without {@code --kconfig}, and empty if the option has no FILE. */
+    /** The option's FILE may be left out. This is then {@link #KCONFIG_WITHOUT_FILE}. */
     @Option(
             names = "--kconfig",
             paramLabel = "FILE",
@@ -86,6 +89,7 @@ final class SetupCommand extends Command {
                     "Download nothing. Print the Kconfig fragment that your own kernel needs, or the options missing from FILE.")
     private @Nullable String kconfig;
 
+    /** Deletes the cached builds, which the command {@code pagetwin linux list builds} lists. */
     @Option(names = "--clean", description = "Download nothing. Delete all that pagetwin linux list builds shows.")
     private boolean clean;
 
@@ -102,7 +106,7 @@ final class SetupCommand extends Command {
         if (configFile != null) {
             rejectOptions("with --kconfig", "--cache");
             rejectOptions("with --kconfig", FETCH_OPTIONS);
-            return configFile.isEmpty() ? printNeededOptions() : printMissingOptions(configFile);
+            return configFile.equals(KCONFIG_WITHOUT_FILE) ? printNeededOptions() : printMissingOptions(configFile);
         }
         return download();
     }
@@ -126,10 +130,12 @@ final class SetupCommand extends Command {
         }
         List<String> wanted = kernels.isEmpty() ? DEFAULT_KERNELS : kernels;
         try (ProgressReporter progress = progressReporter("setup")) {
-            Setup setup = host.setup(cacheOptions.cache(), this::printLine, progress, stop());
-            Setup fetcher = fetchTools ? setup.ignoringPath() : setup;
+            Setup setup = setupOptions.setup(cacheOptions.cache(), this::printLine, progress, stop());
+            if (fetchTools) {
+                setup = setup.ignoringPath();
+            }
             // With --tree, only the tools are fetched here, and no kernel image.
-            fetcher.fillCache(treeDirectory == null ? wanted : List.of(), qemu);
+            setup.fillCache(treeDirectory == null ? wanted : List.of(), qemu);
             if (treeDirectory != null) {
                 String wantedVersion = kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0);
                 // An empty list of directories unpacks the whole tree.

@@ -57,7 +57,7 @@ final class ShowCommand extends Command {
             arity = "0..1",
             description = "A counterexample, a mail that has one in it, the name of a bug, or - for standard input. "
                     + "With --serve also a litmus test, a step file, or nothing for an empty machine.")
-    private @Nullable Path file;
+    private @Nullable Path fileArgument;
 
     @Option(names = "--c", paramLabel = "OUT.c", description = "Write a C reproducer to run as init of a VM.")
     private @Nullable Path reproducerFile;
@@ -81,28 +81,30 @@ final class ShowCommand extends Command {
     @Override
     public Integer call() {
         if (outputs.serves()) {
-            rejectOptions("with --serve", "--c");
-            // On the page, the user can take single steps of the model, or whole system calls (WholeCalls).
-            return outputs.serve(
-                    this, selectedDesign(), design -> WholeCalls.opening(file, design, comparison.of(design)));
+            return serve();
         }
-        Path given = ShowOptions.required(file);
-        if (given.toString().endsWith(Litmus.EXTENSION)) {
-            throw new BadInput(given + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
+        Path file = ShowOptions.required(fileArgument);
+        if (file.toString().endsWith(Litmus.EXTENSION)) {
+            throw new BadInput(file + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
         }
-        CexFiles.Input input = CexFiles.readUnparsed(given);
+        CexFiles.Input contents = CexFiles.readUnparsed(file);
         StepShow printer = outputs.newStepShow(this);
         Output.checkWritableFile("--c", reproducerFile);
-        // Null if the file holds steps of the model, and not system calls.
-        KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());
+        // A counterexample of system calls may be the whole file, or be part of a mail. This finds both.
+        KernelCex kernelCex = KernelMail.find(contents.name(), contents.bytes());
         if (kernelCex != null) {
-            showCalls(kernelCex, printer);
-        } else if (reproducerFile != null && !outputs.writesFiles()) {
-            convertStepsToC(given, input, printer);
+            showSystemCalls(kernelCex, printer);
         } else {
-            showSteps(given, input, printer);
+            showModelSteps(file, contents, printer);
         }
         return ExitCode.PASS;
+    }
+
+    /** Serves the interactive page, on which the user can take single steps of the model, or whole system calls. */
+    private int serve() {
+        rejectOptions("with --serve", "--c");
+        return outputs.serve(
+                this, selectedDesign(), design -> WholeCalls.opening(fileArgument, design, comparison.of(design)));
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */
@@ -111,38 +113,26 @@ final class ShowCommand extends Command {
         return compiled == null ? designs.loadIfSelected() : compiled;
     }
 
-    /** Handles {@code --c} without {@code --html} or {@code --itf}. The steps are printed only with {@code --json}. */
-    private void convertStepsToC(Path given, CexFiles.Input input, StepShow printer) {
-        rejectDesignOptions();
-        String source = reproducerSource(input.parseSteps());
-        if (outputs.json()) {
-            showOnSelectedDesign(given, input, printer);
-        }
-        printer.writeIfRequested(reproducerFile, () -> source);
-    }
-
     /** Shows a counterexample of the model, and also writes the C program if {@code --c} is given. */
-    private void showSteps(Path given, CexFiles.Input input, StepShow printer) {
-        if (!printer.usesDesign(input)) {
-            rejectDesignOptions();
+    private void showModelSteps(Path file, CexFiles.Input contents, StepShow printer) {
+        // With --c, the C program takes the place of the usual text. --html, --itf and --json still give their output.
+        boolean writesOnlyC = reproducerFile != null && !outputs.writesFiles();
+        if (writesOnlyC || !printer.usesDesign(contents)) {
+            rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
         // Translate first, so that steps without a C translation are rejected before anything is printed.
-        String source = reproducerFile == null ? "" : reproducerSource(input.parseSteps());
-        showOnSelectedDesign(given, input, printer);
-        printer.writeIfRequested(reproducerFile, () -> source);
-    }
-
-    private void showOnSelectedDesign(Path given, CexFiles.Input input, StepShow printer) {
-        Design design = selectedDesign();
-        printer.show(given, input, design, comparison.of(design));
-    }
-
-    private void rejectDesignOptions() {
-        rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
+        String cProgram = reproducerFile == null ? null : reproducerSource(contents.parseSteps());
+        if (!writesOnlyC || outputs.json()) {
+            Design design = selectedDesign();
+            printer.show(file, contents, design, comparison.of(design));
+        }
+        if (cProgram != null) {
+            printer.writeIfRequested(reproducerFile, () -> cProgram);
+        }
     }
 
     /** Shows a counterexample of a kernel. Nothing is run, and {@code printer} only writes the output files. */
-    private void showCalls(KernelCex cex, StepShow printer) {
+    private void showSystemCalls(KernelCex cex, StepShow printer) {
         String mode = "on a counterexample of system calls";
         rejectOptions(mode, "--itf");
         rejectOptions(mode, DESIGN_OPTIONS);

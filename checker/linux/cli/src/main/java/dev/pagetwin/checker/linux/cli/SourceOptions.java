@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import dev.pagetwin.checker.model.twin.Design;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -60,7 +62,7 @@ final class SourceOptions {
     private @Nullable CommandSpec command;
 
     /** The result of {@link #compileDesign}, once it has been compiled. */
-    private @Nullable SourceDesign compiled;
+    private @Nullable SourceDesign cachedDesign;
 
     /** Whether {@code --source} is given. */
     boolean hasFiles() {
@@ -84,8 +86,10 @@ final class SourceOptions {
     }
 
     /**
-     * Compiles the C files for a command that also takes a Java design. Returns null without {@code --source}.
+     * Compiles the C files of {@code --source}, or returns null without that option. This is for commands that build no
+     * kernel, and whose design can be either C files or a Java class.
      *
+     * @param javaDesigns the options that name a Java design, which cannot be combined with {@code --source}
      * @throws BadInput if the options conflict, or the files do not compile
      */
     @Nullable
@@ -115,26 +119,39 @@ final class SourceOptions {
      * @throws Unsupported if they need something that pagetwin's stubs of the kernel headers lack
      */
     SourceDesign compileDesign() {
+        SourceDesign design = cachedDesign;
+        if (design == null) {
+            design = compile();
+            cachedDesign = design;
+        }
+        return design;
+    }
+
+    private SourceDesign compile() {
         try {
-            SourceDesign loaded = compiled;
-            if (loaded == null) {
-                Path series = patch;
-                // The third argument applies the patch. SourceDesign calls it with the top directory of the tree.
-                loaded = SourceDesign.of(new SourceDesign.Request(
-                        sources, tree, series == null ? null : treeTop -> patchedFiles(treeTop, series), includes));
-                compiled = loaded;
-            }
-            return loaded;
+            return SourceDesign.of(new SourceDesign.Request(sources, tree, patchApplier(), includes));
         } catch (SourceException e) {
             throw e.isStubLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
         }
     }
 
+    /**
+     * Returns a function that applies {@code --patch} to a tree, or null without that option. The patch cannot be
+     * applied here: without {@code --tree}, it is {@link SourceDesign} that finds the tree around the first C file.
+     */
+    private @Nullable Function<Path, Map<String, String>> patchApplier() {
+        Path givenPatch = patch;
+        if (givenPatch == null) {
+            return null;
+        }
+        return treeTop -> patchedFiles(treeTop, givenPatch);
+    }
+
     /** Applies a series in memory, and returns the new text of each changed file, by its path in the tree. */
     private Map<String, String> patchedFiles(Path tree, Path patch) {
         Series series = SeriesReader.read(tree, patch.toString(), System.in);
-        // base().files() lists the files in which the series' starting point differs from the user's tree.
-        if (!series.base().files().isEmpty()) {
+        Overlay differencesFromTreeToBase = series.base();
+        if (!differencesFromTreeToBase.files().isEmpty()) {
             throw new BadInput(
                     patch + ": has another base than the tree; with --source, the series must apply to the tree");
         }

@@ -16,6 +16,7 @@ import dev.pagetwin.checker.linux.cli.source.AffectedFile;
 import dev.pagetwin.checker.linux.cli.source.SignaturePrefix;
 import dev.pagetwin.checker.linux.cli.source.SourceRunner;
 import dev.pagetwin.checker.linux.run.tree.ModelCheck;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -40,6 +41,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param patch the value of {@code --patch}, for the replay command
  */
 record SourcesInModel(@Nullable Path patch) implements ModelCheck {
+    /** A message names this many headers, and only counts the rest. */
+    private static final int MAX_HEADERS_IN_MESSAGE = 2;
+
     @Override
     public List<String> affectedFiles(Path tree, Series series) {
         List<String> changed =
@@ -72,13 +76,15 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         } catch (IOException e) {
             throw new Unsupported("cannot copy its sources, " + Output.reason(e));
         } catch (BadInput e) {
+            // The user has asked to test the tree, and not this file. So a file that is refused must not end the run.
             throw new Unsupported(e.lines());
         } catch (SourceException e) {
-            throw asLimitOfStubs(e);
+            throw blameStubHeaders(e);
         }
     }
 
     private RunResult compileAndSearch(AffectedFile file, RunContext context) throws IOException, SourceException {
+        // The design holds both versions. The search uses the unpatched one to recognise failures that are not new.
         SourceDesign design = file.compile();
         String replayOptions = replayOptions(file.source(), file.tree(), file.series());
         RunResult result = search(file.source(), design, replayOptions, context.withBudget(Budget.DEFAULT));
@@ -93,12 +99,8 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         String name = file + " in the model";
         SourceRunner runner = new SourceRunner(design, Compare.REFINEMENT, context, new SignaturePrefix(name + ": "));
         RunResult result = runner.check(RandomCheck.Settings.DEFAULT);
-        // Put the file's name into the name and title of each result. The signature, which identifies a failure in the
-        // user's --baseline file, has the prefix already and stays as it is.
-        List<TestResult> tests = result.tests().stream()
-                .map(test ->
-                        test.withName(name).withSignature(test.signature(), /* title= */ name + ": " + test.message()))
-                .toList();
+        List<TestResult> tests =
+                result.tests().stream().map(test -> labelled(test, name)).toList();
         if (tests.stream().anyMatch(context::failsRun)) {
             return new RunResult(
                     tests, List.of(file + " fails; replay that with pagetwin linux replay FILE.cex" + replayOptions));
@@ -109,8 +111,15 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         return new RunResult(tests, lines);
     }
 
+    /** Sets a result's name to the label, such as "mteswap.c in the model", and begins its title with the label. */
+    private static TestResult labelled(TestResult test, String label) {
+        String title = label + ": " + test.message();
+        // The signature identifies a failure in the user's --baseline file. SignaturePrefix has labelled it already.
+        return test.withName(label).withSignature(test.signature(), title);
+    }
+
     /** A compiler error may be the fault of our stub headers, so it is not reported as a bug of the series. */
-    private static Unsupported asLimitOfStubs(SourceException compileError) {
+    private static Unsupported blameStubHeaders(SourceException compileError) {
         String firstError = compileError.lines().stream()
                 .filter(line -> line.contains("error: "))
                 .findFirst()
@@ -125,23 +134,30 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
      * these changes may be what makes the rest of the series correct.
      */
     private static RunResult asInconclusive(RunResult failed, List<String> stubbedHeaders) {
+        String headerNames = Phrases.first(MAX_HEADERS_IN_MESSAGE, stubbedHeaders);
         List<String> reasons = failed.tests().stream()
                 .filter(TestResult::isNewFailure)
-                .map(test -> test.message() + ", but the model lacks the series' change to "
-                        + Phrases.first(2, stubbedHeaders))
+                .map(test -> test.message() + ", but the model lacks the series' change to " + headerNames)
                 .toList();
-        return new RunResult(List.of(ModelVerdicts.judge(new Gaps("stubs", reasons))), failed.summary());
+        // Gaps are what a check has left untested.
+        TestResult inconclusive = ModelVerdicts.judge(new Gaps(/* test= */ "stubs", reasons));
+        return new RunResult(List.of(inconclusive), failed.summary());
     }
 
     /** The options for the {@code linux replay} command that a failure's report prints. */
     private String replayOptions(KernelSource source, Path tree, Series series) {
         String options = " --source " + String.join(",", source.files()) + KernelOptions.shellOption("--tree", tree);
-        // base() and patched() list the files in which the tree differs from the unpatched and the patched kernel.
-        boolean treeIsBeforeSeries = series.base().files().isEmpty();
-        if (treeIsBeforeSeries) {
+        if (equalsUsersTree(series.base())) {
             return options + KernelOptions.shellOption("--patch", patch);
         }
-        boolean treeHasSeries = series.patched().files().isEmpty();
-        return treeHasSeries ? options : options + ", once the tree has the whole series";
+        if (equalsUsersTree(series.patched())) {
+            return options;
+        }
+        return options + ", once the tree has the whole series";
+    }
+
+    /** An overlay describes a version of the kernel by the files in which it differs from the user's tree. */
+    private static boolean equalsUsersTree(Overlay version) {
+        return version.files().isEmpty();
     }
 }

@@ -15,15 +15,16 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Dimension.Guarded;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.state.ValidStartStates;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * Makes the output of {@code pagetwin linux list states}.
@@ -38,12 +39,17 @@ import java.util.stream.Stream;
 final class StateList {
     /** The counts of one value, which make a row of the table. */
     private static final class Counts {
-        /** The number of start states that asked for the value. */
-        private int claimed;
+        /** The number of start states that asked for the value. The output calls this "claimed". */
+        private int requested;
 
         /** The number of start states in which the kernel's report on the pages confirmed the value. */
         private int observed;
     }
+
+    /** Start states are chosen at random. A fixed seed gives the same choice in every run. */
+    private static final int SEED = 1;
+
+    private static final int FIRST_CALL = 1;
 
     private StateList() {}
 
@@ -70,10 +76,11 @@ final class StateList {
     /** A line for each constraint of a value: "needs REQUIREMENT", or "needs REQUIREMENT if CONDITION". */
     private static List<String> constraintLines(Value value) {
         List<String> lines = new ArrayList<>();
-        for (var need : value.needs()) {
-            String requirement = String.join(" ", need.item());
-            String condition = need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard());
-            lines.add("needs " + requirement + condition);
+        for (Guarded<List<String>> need : value.needs()) {
+            List<String> requirements = need.item();
+            List<String> conditions = need.guard();
+            String ifClause = conditions.isEmpty() ? "" : " if " + String.join(" ", conditions);
+            lines.add("needs " + String.join(" ", requirements) + ifClause);
         }
         return lines;
     }
@@ -83,15 +90,15 @@ final class StateList {
      * output does not say which start states could not be built, because such a failure may reveal a security bug.
      */
     static Catalog observed(Runner runner, Progress progress) {
-        Capabilities kernel = FeatureProbe.features(runner);
-        ValidStartStates validStarts = new ValidStartStates(kernel);
-        List<StartState> starts = validStarts.covering(new Dice(/* seed= */ 1));
-        List<Counts> countsByValueId =
-                Stream.generate(Counts::new).limit(Dimension.VALUES.size()).toList();
+        Capabilities capabilities = FeatureProbe.features(runner);
+        ValidStartStates validStarts = new ValidStartStates(capabilities);
+        Dice random = new Dice(SEED);
+        List<StartState> starts = validStarts.covering(random);
+        Map<Integer, Counts> countsByValueId = new HashMap<>();
         int built = 0;
         for (int i = 0; i < starts.size(); i++) {
             progress.at("building start states", i, starts.size());
-            List<PageState> pages = buildAndReadPages(runner, kernel, starts.get(i));
+            List<PageState> pages = buildAndReadPages(runner, capabilities, starts.get(i));
             if (!pages.isEmpty()) {
                 built++;
                 countValues(starts.get(i), pages, countsByValueId);
@@ -101,8 +108,8 @@ final class StateList {
     }
 
     /** Builds a start state, and returns what the kernel reports about its pages. Empty if it cannot be built. */
-    private static List<PageState> buildAndReadPages(Runner runner, Capabilities kernel, StartState start) {
-        AddressSpace space = AddressSpace.of(kernel, new State(start));
+    private static List<PageState> buildAndReadPages(Runner runner, Capabilities capabilities, StartState start) {
+        AddressSpace space = AddressSpace.of(capabilities, new State(start));
         if (space == null) {
             return List.of();
         }
@@ -114,47 +121,58 @@ final class StateList {
         if (!outcome.isPaused()) {
             return List.of();
         }
-        Behaviour reported = Behaviour.of(program, outcome.trace(), /* testedCall= */ 1, /* startCounters= */ Map.of());
+        // Read what the whole program has reported. Only the pages matter here, and not the kernel's counters.
+        Behaviour reported = Behaviour.of(program, outcome.trace(), FIRST_CALL, /* startCounters= */ Map.of());
         return reported.pages();
     }
 
-    /** Adds a start state to the counts of its values. A value is skipped if its checks do not apply in this state. */
-    private static void countValues(StartState start, List<PageState> pages, List<Counts> countsByValueId) {
+    /**
+     * Adds a start state to the counts of its values. A value is left out if this state hides its effect. For example,
+     * a value that describes all pages of the folio cannot be confirmed in a state whose two halves differ.
+     */
+    private static void countValues(StartState start, List<PageState> pages, Map<Integer, Counts> countsByValueId) {
         for (Value value : start.values()) {
             if (start.countsAsTestOf(value)) {
-                countsByValueId.get(value.id()).claimed++;
+                countsOf(value, countsByValueId).requested++;
             }
         }
         for (Value value : start.confirmedBy(pages)) {
             if (start.countsAsTestOf(value) && isVisibleInPageStates(value)) {
-                countsByValueId.get(value.id()).observed++;
+                countsOf(value, countsByValueId).observed++;
             }
         }
     }
 
-    /** Whether the value should have an effect on what the kernel reports about the pages. */
+    private static Counts countsOf(Value value, Map<Integer, Counts> countsByValueId) {
+        return countsByValueId.computeIfAbsent(value.id(), id -> new Counts());
+    }
+
+    /**
+     * Whether the value has a "shows" line in dimensions.txt, which says what the kernel must report about the pages.
+     */
     private static boolean isVisibleInPageStates(Value value) {
         return !value.shows().isEmpty();
     }
 
-    private static Catalog tabulate(List<Counts> countsByValueId, ValidStartStates validStarts, String lastLine) {
+    private static Catalog tabulate(
+            Map<Integer, Counts> countsByValueId, ValidStartStates validStarts, String lastLine) {
         // A heading that starts with ">" aligns its column to the right.
         Table table = new Table("value", ">claimed", ">observed", "note");
         List<ObservedJson> json = new ArrayList<>();
         for (Value value : Dimension.VALUES) {
-            Counts counts = countsByValueId.get(value.id());
+            Counts counts = countsOf(value, countsByValueId);
             Feature missing = validStarts.unsupported().get(value);
-            boolean isClaimedButInvisible = counts.claimed > 0 && !isVisibleInPageStates(value);
+            boolean isRequestedButInvisible = counts.requested > 0 && !isVisibleInPageStates(value);
             String note = "";
             if (missing != null) {
                 note = "the kernel lacks " + missing;
-            } else if (isClaimedButInvisible) {
+            } else if (isRequestedButInvisible) {
                 note = "page states cannot show it";
             } else if (counts.observed == 0) {
                 note = "never arose";
             }
-            table.row(value, counts.claimed, isClaimedButInvisible ? "-" : counts.observed, note);
-            json.add(new ObservedJson(value.toString(), counts.claimed, counts.observed, note));
+            table.row(value, counts.requested, isRequestedButInvisible ? "-" : counts.observed, note);
+            json.add(new ObservedJson(value.toString(), counts.requested, counts.observed, note));
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         lines.add(lastLine);

@@ -53,7 +53,8 @@ final class TargetOptions {
      * @throws BadInput if there is no target, and the current directory is no kernel tree
      */
     void chooseTarget(Command command, String... onlyForSource) {
-        if (!bootsKernel() && !sources.hasFiles()) {
+        boolean isTargetGiven = bootsKernel() || sources.hasFiles();
+        if (!isTargetGiven) {
             if (!Files.isRegularFile(Path.of("Kconfig"))) {
                 throw new BadInput(command.name() + ": the current directory is not the top of a Linux source tree; "
                         + "go there, or give --tree, --kernel or --source");
@@ -70,7 +71,10 @@ final class TargetOptions {
         rejectIgnoredOptions(command);
     }
 
-    /** Rejects each option that the chosen target would ignore. */
+    /**
+     * Rejects each option that the chosen target would ignore. The command {@code run} calls this without {@link
+     * #chooseTarget}, which is why both methods reject {@code --tree} and {@code --patch}.
+     */
     void rejectIgnoredOptions(Command command) {
         if (!kernel.isKernelGiven()) {
             command.rejectOptions("without --kernel", "--modules");
@@ -87,7 +91,7 @@ final class TargetOptions {
                     "--allow-expired",
                     "--no-sandbox");
         }
-        if (sources.treeToBuild() == null) {
+        if (!buildsKernel()) {
             command.rejectOptions("unless --tree builds a kernel", TreeOptions.OPTIONS);
         }
     }
@@ -109,7 +113,12 @@ final class TargetOptions {
 
     /** Whether the target is booted under QEMU, as opposed to C files on the model. */
     boolean bootsKernel() {
-        return kernel.isKernelGiven() || sources.treeToBuild() != null;
+        return kernel.isKernelGiven() || buildsKernel();
+    }
+
+    /** Whether the target is a kernel that is built from {@code --tree}. */
+    boolean buildsKernel() {
+        return sources.treeToBuild() != null;
     }
 
     /** Returns the object that fetches or builds the kernel, for a target that {@link #bootsKernel boots one}. */
@@ -122,6 +131,8 @@ final class TargetOptions {
     /**
      * Reads the user's tests, before a kernel is fetched, built or booted. A test is a program, or a litmus test: a
      * short script of system calls. The file name {@code -} means standard input.
+     *
+     * @param exhaustive the option {@code --exhaustive}: a test of a race preempts the kernel at every instruction
      */
     UserTests readTests(List<Path> files, boolean exhaustive) {
         if (files.contains(Path.of("-")) && Path.of("-").equals(sources.patch())) {
@@ -162,6 +173,7 @@ final class TargetOptions {
         }
         Setup setup = kernel.setup(cache.cache(), command, context.progress());
         try {
+            // A ready-made kernel has no source tree, and no patches.
             return tests.compile(new ProgramBuilder(setup, /* linux= */ null, Overlay.NONE, context.progress()));
         } catch (SetupException e) {
             throw new BadInput(String.valueOf(e.getMessage()));

@@ -79,7 +79,8 @@ record WholeCall(Call call) implements Moves.Move {
      * {@code 2}.
      */
     private static String inDecimal(String value) {
-        return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
+        boolean isHexDigit = value.length() == 1;
+        return isHexDigit ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
     }
 
     @Override
@@ -96,8 +97,8 @@ record WholeCall(Call call) implements Moves.Move {
     @Override
     public List<Op> steps(Machine start) {
         CallInProgress dryRun = begin(start);
-        PlanMove ending = dryRun.finishOnSpecification(start);
-        requireEffect(ending, dryRun, start);
+        PlanMove lastMove = dryRun.finishOnSpecification(start);
+        requireEffect(lastMove, dryRun, start);
         return dryRun.operationsSoFar();
     }
 
@@ -105,9 +106,9 @@ record WholeCall(Call call) implements Moves.Move {
     public void runOn(LiveRun run) {
         Machine start = run.machine();
         CallInProgress running = begin(start);
-        PlanMove ending = running.finishIn(run);
+        PlanMove lastMove = running.finishIn(run);
         if (!run.isOver()) {
-            requireEffect(ending, running, start);
+            requireEffect(lastMove, running, start);
         }
     }
 
@@ -119,24 +120,24 @@ record WholeCall(Call call) implements Moves.Move {
     /**
      * Refuses a call that could not finish, that needs something the model lacks, or that took no step.
      *
-     * @param ending says how the call ended, or is null if the call could not finish
+     * @param lastMove says how the call ended, or is null if the call could not finish
      */
-    private void requireEffect(@Nullable PlanMove ending, CallInProgress progress, Machine start) {
-        if (ending == null) {
+    private void requireEffect(@Nullable PlanMove lastMove, CallInProgress progress, Machine start) {
+        if (lastMove == null) {
             List<String> otherWorkInProgress = Finishing.unfinished(start);
-            // For example: "mmap is not possible: one of its steps is not, or the machine has no room".
-            throw refusal(
-                    otherWorkInProgress.isEmpty()
-                            ? "one of its steps is not, or the machine has no room"
-                            : "it waits; in progress: " + String.join(", ", otherWorkInProgress));
+            if (!otherWorkInProgress.isEmpty()) {
+                throw refusal("it waits; in progress: " + String.join(", ", otherWorkInProgress));
+            }
+            // In full: "mmap is not possible: one of its steps is not [possible], or the machine has no room".
+            throw refusal("one of its steps is not, or the machine has no room");
         }
-        Optional<String> lacking = firstRemark(ending, Remark.Kind.LACKS);
+        Optional<String> lacking = firstRemark(lastMove, Remark.Kind.LACKS);
         if (lacking.isPresent()) {
             throw refusal("the model lacks " + lacking.get());
         }
         if (progress.operationsSoFar().isEmpty()) {
             Optional<String> resultOrSignal =
-                    firstRemark(ending, Remark.Kind.RESULT).or(() -> firstRemark(ending, Remark.Kind.SIGNAL));
+                    firstRemark(lastMove, Remark.Kind.RESULT).or(() -> firstRemark(lastMove, Remark.Kind.SIGNAL));
             throw refusal(resultOrSignal.map(text -> "it only gives " + text).orElse("it has nothing to do"));
         }
     }
@@ -145,8 +146,8 @@ record WholeCall(Call call) implements Moves.Move {
      * Returns the text of the first remark of one kind. A remark is a fact that the call reports, such as its result or
      * the signal that ended it.
      */
-    private static Optional<String> firstRemark(PlanMove ending, Remark.Kind kind) {
-        return ending.remarks().stream()
+    private static Optional<String> firstRemark(PlanMove lastMove, Remark.Kind kind) {
+        return lastMove.remarks().stream()
                 .filter(remark -> remark.kind() == kind)
                 .map(Remark::value)
                 .findFirst();
@@ -159,18 +160,18 @@ record WholeCall(Call call) implements Moves.Move {
     private void checkArguments(Machine machine) {
         Bounds bounds = machine.bounds();
         // Numbering starts at 0. For example, a call that uses process 2 needs a machine with 3 processes.
-        requireAtMost(1 + Math.max(call.mm(), call.get(Arg.CHILD)), bounds.mms(), "address space");
+        requireMachineHas(1 + Math.max(call.mm(), call.get(Arg.CHILD)), bounds.mms(), "address space");
         if (call.type().takes(Arg.VA)) {
-            requireAtMost(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");
+            requireMachineHas(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");
         }
         boolean actsOnFile = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
         if (call.is(Arg.MAP, "shared") || actsOnFile) {
-            requireAtMost(call.get(Arg.OFF) + call.len(), bounds.offsets(), "shmem page");
+            requireMachineHas(call.get(Arg.OFF) + call.len(), bounds.offsets(), "shmem page");
         }
         // A granule is the part of a page that one tag covers.
-        requireAtMost(call.get(Arg.GRANULE) + call.get(Arg.GRANULES), bounds.granules(), "granule");
-        requireAtMost(1 + call.get(Arg.TAG), bounds.tags(), "tag value");
-        requireAtMost(1 + CallPlans.dataValue(call.get(Arg.DATA)), bounds.data(), "data value");
+        requireMachineHas(call.get(Arg.GRANULE) + call.get(Arg.GRANULES), bounds.granules(), "granule");
+        requireMachineHas(1 + call.get(Arg.TAG), bounds.tags(), "tag value");
+        requireMachineHas(1 + CallPlans.dataValue(call.get(Arg.DATA)), bounds.data(), "data value");
         if (!machine.alive(MmId.of(call.mm()))) {
             throw refusal(Rejection.NO_SUCH_MM.description());
         }
@@ -185,9 +186,9 @@ record WholeCall(Call call) implements Moves.Move {
         }
     }
 
-    private void requireAtMost(int needed, int present, String noun) {
-        if (needed > present) {
-            throw refusal("the machine has " + Phrases.count(present, noun));
+    private void requireMachineHas(int needed, int available, String noun) {
+        if (needed > available) {
+            throw refusal("the machine has " + Phrases.count(available, noun));
         }
     }
 

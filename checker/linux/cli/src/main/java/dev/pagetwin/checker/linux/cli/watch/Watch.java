@@ -65,9 +65,9 @@ public final class Watch {
         command.stopGracefullyOnSignal();
         try (Saves saves = new Saves(inputs)) {
             saves.start();
-            run(inputs.tests(), saves.tests());
-            for (Saves.Saved saved = await(saves); saved != null; saved = await(saves)) {
-                runAfterSave(saved, saves.tests());
+            runArguments(inputs.tests(), saves.tests());
+            for (Saves.Saved changes = await(saves); changes != null; changes = await(saves)) {
+                runAfterSave(changes, saves.tests());
             }
         }
         return exitCode;
@@ -92,24 +92,29 @@ public final class Watch {
      * the save affects. These are two separate runs, because one broken test ends a whole run with an error, and would
      * hide the result of the test that the user has just saved.
      */
-    private void runAfterSave(Saves.Saved saved, List<Path> allTests) {
-        boolean kernelHasChanged = !saved.kernelFiles().isEmpty();
+    private void runAfterSave(Saves.Saved changes, List<Path> allTests) {
+        boolean kernelHasChanged = !changes.kernelFiles().isEmpty();
         if (kernelHasChanged) {
             closeKernel.run();
         }
-        List<Path> affectedTests = kernelHasChanged ? allTests : saved.tests();
+        List<Path> affectedTests = kernelHasChanged ? allTests : changes.tests();
         List<Path> testsToRetry = allTests.stream()
                 .filter(test -> testsWithoutResult.contains(test) && !affectedTests.contains(test))
                 .toList();
         printLine("");
         if (!testsToRetry.isEmpty()) {
             printLine("watch: " + abbreviate(testsToRetry) + " had no result yet");
-            run(/* arguments= */ testsToRetry, testsToRetry);
+            run(testsToRetry);
         }
         if (!affectedTests.isEmpty() && !command.stop().shouldStop()) {
-            printLine("watch: " + abbreviate(kernelHasChanged ? saved.kernelFiles() : affectedTests) + " changed");
-            run(/* arguments= */ affectedTests, affectedTests);
+            printLine("watch: " + abbreviate(kernelHasChanged ? changes.kernelFiles() : affectedTests) + " changed");
+            run(affectedTests);
         }
+    }
+
+    /** Runs tests that are named one by one, so that there is no directory to expand. */
+    private void run(List<Path> tests) {
+        runArguments(/* arguments= */ tests, tests);
     }
 
     /**
@@ -118,7 +123,7 @@ public final class Watch {
      * @param arguments the files and directories to run
      * @param tests {@code arguments}, with each directory replaced by its tests
      */
-    private void run(List<Path> arguments, List<Path> tests) {
+    private void runArguments(List<Path> arguments, List<Path> tests) {
         // The run adds a message to this shared list if it cannot write an output file. pagetwin normally prints the
         // list at exit. In watch mode, we print and clear it after each run.
         List<String> errors = command.root().writeErrors();

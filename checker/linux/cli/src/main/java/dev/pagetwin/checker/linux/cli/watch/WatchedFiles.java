@@ -45,8 +45,9 @@ final class WatchedFiles implements AutoCloseable {
     Map<Path, String> stampTests() {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
-            for (Path test : testsOf(CexFiles.resolveArgument(argument))) {
-                String stamp = filesOf(test).stream().map(this::watchAndStamp).collect(Collectors.joining());
+            for (Path test : expandTestArgument(CexFiles.resolveArgument(argument))) {
+                String stamp =
+                        sourceFilesOf(test).stream().map(this::watchAndStamp).collect(Collectors.joining());
                 // An empty stamp means that the test's files are missing, and the test is then left out. A missing
                 // kernel selftest is kept, because the patch series may create it.
                 boolean isSelftest = inputs.tree() != null && test.normalize().startsWith(UserProgram.SELFTESTS);
@@ -59,7 +60,7 @@ final class WatchedFiles implements AutoCloseable {
     }
 
     /** The tests that an argument names: itself, or for a directory its litmus tests. */
-    private List<Path> testsOf(Path argument) {
+    private List<Path> expandTestArgument(Path argument) {
         if (!Files.isDirectory(argument)) {
             return List.of(argument);
         }
@@ -72,11 +73,13 @@ final class WatchedFiles implements AutoCloseable {
     }
 
     /**
-     * Returns the files that a test is made from. A test is a file, or a command line that names programs. For a C
-     * file, the result also has the headers that it includes. For a kernel selftest, it also has the selftest's C
-     * source.
+     * Returns the files that a test is made from. For a C file, these include its headers, and for a kernel selftest,
+     * its C source.
+     *
+     * @param test an argument of {@code run}. Despite its type, this may be a whole command line, such as
+     *     {@code "./stress --pages 4"}, of which only the program counts
      */
-    private static List<Path> filesOf(Path test) {
+    private static List<Path> sourceFilesOf(Path test) {
         List<Path> files = new ArrayList<>();
         for (Path file : UserProgram.filesIn(test.toString())) {
             files.add(file);
@@ -96,14 +99,14 @@ final class WatchedFiles implements AutoCloseable {
      */
     Map<Path, String> stampKernelFiles(List<Path> gitHeadFiles) {
         List<Path> files = new ArrayList<>(gitHeadFiles);
-        inputs.kernelFiles().forEach(argument -> files.addAll(kernelFilesOf(argument)));
+        inputs.kernelFiles().forEach(argument -> files.addAll(expandKernelArgument(argument)));
         Map<Path, String> stamps = new HashMap<>();
         files.forEach(file -> stamps.put(file, watchAndStamp(file)));
         return stamps;
     }
 
     /** The files that a value of {@code --kernel}, {@code --patch} or {@code --config} stands for. */
-    private List<Path> kernelFilesOf(Path argument) {
+    private List<Path> expandKernelArgument(Path argument) {
         // A file named "series" is quilt's list of the patches that lie beside it.
         if (argument.endsWith("series") && Files.isRegularFile(argument)) {
             return patchesBelow(Directories.parent(argument));
