@@ -73,8 +73,8 @@ final class SourceCompiler {
     }
 
     /**
-     * The module for these defines, compiled on demand. {@link #compileFirstModule} must already have succeeded once, so no error is
-     * expected.
+     * The module for these defines, compiled on demand. {@link #compileFirstModule} must already have succeeded once,
+     * so no error is expected.
      */
     WasmModule module(List<String> defines) {
         return modules.computeIfAbsent(defines, key -> {

@@ -125,7 +125,10 @@ final class TagSandbox {
         snapshot = saved;
     }
 
-    /** Resets the heap and the lock orders. {@link #latestSnapshot()} is stale until the next {@link #updateLatestSnapshot}. */
+    /**
+     * Resets the heap and the lock orders. {@link #latestSnapshot()} is stale until the next {@link
+     * #updateLatestSnapshot}.
+     */
     void resetToBoot() {
         restoreHeapAndLocks(BOOT_SNAPSHOT);
     }
