@@ -72,7 +72,7 @@ final class EntryPoints {
      *
      * @param signatureByName all functions that the user's files define
      */
-    static boolean isCalled(String name, Map<String, String> signatureByName) {
+    static boolean isCalledByWrapper(String name, Map<String, String> signatureByName) {
         String hook = HOOK_BY_FALLBACK.get(name);
         boolean isUnneededFallback = hook != null && signatureByName.containsKey(hook);
         return PARAMETERS.containsKey(name) && !isUnneededFallback;
@@ -83,7 +83,7 @@ final class EntryPoints {
         Map<String, String> messageByName = new TreeMap<>();
         signatureByName.forEach((name, signature) -> {
             List<String> expected = PARAMETERS.get(name);
-            if (expected != null && isCalled(name, signatureByName) && !expected.contains(parameterTypes(signature))) {
+            if (expected != null && isCalledByWrapper(name, signatureByName) && !expected.contains(parameterTypes(signature))) {
                 messageByName.put(
                         name,
                         name + " takes (" + parameterTypes(signature) + "), but pagetwin can only call it with ("

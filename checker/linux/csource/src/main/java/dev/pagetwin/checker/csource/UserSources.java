@@ -178,7 +178,7 @@ final class UserSources {
         Map<String, String> allFunctions = functionSignatures();
         Set<String> called = new HashSet<>();
         for (String name : parsed(file).functionSignatures().keySet()) {
-            if (namesUsedOutside.contains(name) || EntryPoints.isCalled(name, allFunctions)) {
+            if (namesUsedOutside.contains(name) || EntryPoints.isCalledByWrapper(name, allFunctions)) {
                 called.add(name);
             }
         }

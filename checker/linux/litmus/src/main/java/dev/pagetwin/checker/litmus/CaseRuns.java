@@ -129,7 +129,7 @@ public final class CaseRuns {
     }
 
     /** Whether a run had this outcome, if costs and counters are ignored. */
-    public boolean hasIgnoringMeasures(RunOutcome outcome) {
+    public boolean hasOutcomeIgnoringMeasures(RunOutcome outcome) {
         return tallies.containsKey(outcome) || outcomesWithoutMeasures().contains(CallMeasure.removeFrom(outcome));
     }
 

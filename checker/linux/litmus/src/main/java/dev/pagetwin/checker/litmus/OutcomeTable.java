@@ -52,11 +52,11 @@ public record OutcomeTable<C extends Column>(
             return RowRemark.NONE;
         }
         boolean isOnBothKernels =
-                columns().stream().allMatch(column -> column.runsOf(testCase).hasIgnoringMeasures(outcome));
+                columns().stream().allMatch(column -> column.runsOf(testCase).hasOutcomeIgnoringMeasures(outcome));
         if (isOnBothKernels) {
             return RowRemark.NONE;
         }
-        return tested.runsOf(testCase).hasIgnoringMeasures(outcome)
+        return tested.runsOf(testCase).hasOutcomeIgnoringMeasures(outcome)
                 ? RowRemark.ONLY_WITH_PATCH
                 : RowRemark.ONLY_ON_BASE;
     }

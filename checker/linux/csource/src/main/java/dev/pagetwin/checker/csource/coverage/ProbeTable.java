@@ -94,7 +94,7 @@ final class ProbeTable {
         // "nr" is not mistaken for a count of this function.
         String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
         Matcher parameter = COUNT_PARAMETER.matcher(signature);
-        boolean isStatic = function.local();
+        boolean isStatic = function.isStatic();
         return !isStatic && parameter.find() ? parameter.group(2) : null;
     }
 

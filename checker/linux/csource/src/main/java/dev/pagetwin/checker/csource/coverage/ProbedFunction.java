@@ -52,7 +52,7 @@ record ProbedFunction(
     }
 
     /** Whether a changed block mentions the count parameter. If so, the patch counts as tested only after a batch. */
-    boolean changesUseOfCount() {
+    boolean changedCodeUsesCount() {
         String parameter = countParameter;
         return parameter != null
                 && changedBlocks.stream()

@@ -110,14 +110,14 @@ public final class UntestedCodeReport {
     /** Static functions matter less: often one was never called only because its exported caller was never called. */
     private Stream<ProbedFunction> uncalledFunctionsWithStaticLast() {
         return executed.uncalledFunctions()
-                .sorted(Comparator.comparingInt(probed -> probed.function().local() ? 1 : 0));
+                .sorted(Comparator.comparingInt(probed -> probed.function().isStatic() ? 1 : 0));
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
     public List<String> untestedChanges() {
         Stream<ProbedFunction> neverCalled = executed.uncalledFunctions().filter(ProbedFunction::isChanged);
         Stream<ProbedFunction> countNeverAboveOne =
-                executed.functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changesUseOfCount);
+                executed.functionsNeverCalledWithCountAboveOne().filter(ProbedFunction::changedCodeUsesCount);
         Stream<String> notCompiled =
                 changes.stream().filter(change -> !isCompiled(change)).map(PatchedSources.Change::name);
         Stream<String> invisible = changes.stream().filter(this::isCompiled).flatMap(InvisibleChanges::describe);

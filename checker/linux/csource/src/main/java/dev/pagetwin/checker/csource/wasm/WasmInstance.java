@@ -82,7 +82,7 @@ public final class WasmInstance {
         for (WasmModule.Import imported : module.imports()) {
             hostFunctions.add(hostFunction(imported, handlers.get(imported.name())));
         }
-        this.instance = Instance.builder(module.module())
+        this.instance = Instance.builder(module.parsedBinary())
                 .withImportValues(
                         ImportValues.builder().withFunctions(hostFunctions).build())
                 .withMemoryLimits(new MemoryLimits(pages, pages))

@@ -41,7 +41,7 @@ public final class WasmModule {
         this.lineProbes = lines;
     }
 
-    run.endive.wasm.WasmModule module() {
+    run.endive.wasm.WasmModule parsedBinary() {
         return module;
     }
 

@@ -25,7 +25,7 @@ public record SourceFunction(String path, String name, List<Unit> units) {
     }
 
     /** Whether only its own file can call it. */
-    public boolean local() {
+    public boolean isStatic() {
         return path.endsWith(".c") && signature().words().contains("static");
     }
 }

@@ -79,7 +79,7 @@ public final class LitmusResults {
         RunOutcome outcomeOfAllCalls = runs.answer();
         RunOutcome outcome = testCase.anyChoice().renumberedAsInFile(outcomeOfAllCalls);
         // A difference only in measurements, such as the number of instructions, does not make an outcome new.
-        boolean isNewOutcome = !runsOf(testCase).hasIgnoringMeasures(outcome);
+        boolean isNewOutcome = !runsOf(testCase).hasOutcomeIgnoringMeasures(outcome);
         // Some variants run only to look for failures, and their outcomes are not shown.
         if (variant.hasOutcome()) {
             runsOf(testCase).add(variant, runs.program(), outcome, runs.count());

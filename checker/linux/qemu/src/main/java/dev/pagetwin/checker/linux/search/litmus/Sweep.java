@@ -123,7 +123,7 @@ public final class Sweep implements Column {
         // A case runs in several variants, which differ in the preempted call and the number of CPUs. A delay applies
         // only to its own variant.
         boolean isFromSameVariant = theirTally.variant().equals(race.variant());
-        if (isFromSameVariant && !runsOf(race.testCase()).hasIgnoringMeasures(outcome)) {
+        if (isFromSameVariant && !runsOf(race.testCase()).hasOutcomeIgnoringMeasures(outcome)) {
             phases.runDelaysAround(race, theirTally.delay());
         }
     }

@@ -106,7 +106,7 @@ final class CallerSearch {
             return canRunInstructions(code);
         }
         SourceFile definingFile = tree.patchedFile(function.path());
-        Verdict verdict = followName(function.name(), definingFile, /* isStatic= */ function.local());
+        Verdict verdict = followName(function.name(), definingFile, /* isStatic= */ function.isStatic());
         return verdict.isReachable();
     }
 
@@ -191,7 +191,7 @@ final class CallerSearch {
             return true;
         }
         SourceFile definingFile = tree.patchedFile(definition.path());
-        Verdict verdict = followName(node.name, definingFile, /* isStatic= */ definition.local());
+        Verdict verdict = followName(node.name, definingFile, /* isStatic= */ definition.isStatic());
         // The binary shows that the address is taken, so there is a use even if the source shows none.
         return verdict.isReachableOrNotFound();
     }

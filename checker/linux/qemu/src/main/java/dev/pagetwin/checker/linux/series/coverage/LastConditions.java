@@ -102,7 +102,7 @@ final class LastConditions {
      */
     private List<SourceFunction> callersOf(SourceFunction callee) {
         // A local function, such as a static function in a C file, can be called only from its own file.
-        List<SourceFile> files = callee.local()
+        List<SourceFile> files = callee.isStatic()
                 ? List.of(tree.patchedFile(callee.path()))
                 : tree.filesMentioning(callee.name(), MAX_FILES);
         return files.stream()
