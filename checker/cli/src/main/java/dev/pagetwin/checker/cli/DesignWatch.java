@@ -86,7 +86,7 @@ final class DesignWatch {
         saves.beginRound();
         try {
             int code = reporter.runAndReport(context -> runAndRememberFailure(round, context));
-            boolean allFilesWritten = command.root().writeErrors().isEmpty();
+            boolean allFilesWritten = command.root().outputErrors().isEmpty();
             exitCode = allFilesWritten ? code : ExitCode.BAD_INPUT;
             return true;
         } catch (WatchRound.Cancelled e) {
@@ -113,7 +113,7 @@ final class DesignWatch {
 
     /** Says which files this round has failed to write. Without {@code --watch}, that is printed only at exit. */
     private void printAndClearWriteErrors() {
-        List<String> writeErrors = command.root().writeErrors();
+        List<String> writeErrors = command.root().outputErrors();
         writeErrors.forEach(error -> printLine("pagetwin: " + error));
         writeErrors.clear();
     }

@@ -66,14 +66,14 @@ public final class Main {
                 return ExitCode.BAD_INPUT;
             }
             int code = parser.execute(args);
-            List<String> writeErrors = root.writeErrors();
+            List<String> writeErrors = root.outputErrors();
             writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             // If a file could not be written, the exit code is BAD_INPUT, even if the tests have passed. The exception
             // is BISECT_SKIP, which tells git bisect to skip this commit.
             boolean hasWriteErrors = !writeErrors.isEmpty();
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
-            root.writeErrors().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
+            root.outputErrors().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return reportUnexpected(root, err, e);
         } finally {
             out.flush();

@@ -63,7 +63,7 @@ final class ShowCommand extends Command {
         Path requiredFile = ShowOptions.required(file);
         CexFiles.Input input = CexFiles.readUnparsed(requiredFile);
         StepShow printer = outputs.newStepShow(this);
-        if (!printer.usesDesign(input)) {
+        if (!printer.willRunSteps(input)) {
             String mode = "with --json or --quiet, which do not run the steps";
             rejectOptions(mode, "--design", "--classpath", "--strict");
         }

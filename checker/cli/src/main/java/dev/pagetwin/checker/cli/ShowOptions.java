@@ -55,7 +55,7 @@ public final class ShowOptions {
     }
 
     /** Whether {@code --html} or {@code --itf} is given. */
-    public boolean writesFiles() {
+    public boolean writesHtmlOrItf() {
         return html != null || itf != null;
     }
 

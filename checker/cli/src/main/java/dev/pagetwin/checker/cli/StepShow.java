@@ -78,7 +78,7 @@ public final class StepShow {
      * {@code --json} or {@code --quiet}, since that output comes straight from the file. The caller should then reject
      * {@code --design}.
      */
-    public boolean usesDesign(CexFiles.Input input) {
+    public boolean willRunSteps(CexFiles.Input input) {
         boolean printsFullText = !output.json() && !command.isQuiet();
         return StepFileRunner.isStepFile(input) || output.writesFiles() || printsFullText;
     }

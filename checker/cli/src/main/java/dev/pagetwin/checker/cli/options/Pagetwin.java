@@ -53,7 +53,7 @@ public final class Pagetwin implements Callable<Integer> {
     /** Tells whether a signal, such as Ctrl-C, has asked the command to stop. */
     private final Interrupt interrupt;
 
-    private final List<String> writeErrors = new ArrayList<>();
+    private final List<String> outputErrors = new ArrayList<>();
 
     public Pagetwin(Interrupt interrupt) {
         this.interrupt = interrupt;
@@ -63,29 +63,29 @@ public final class Pagetwin implements Callable<Integer> {
         return interrupt;
     }
 
-    /** Runs code that writes a file, and returns whether it succeeded. An error is added to {@link #writeErrors()}. */
+    /** Runs code that writes a file, and returns whether it succeeded. An error is added to {@link #outputErrors()}. */
     public boolean tryWrite(Runnable writer) {
         try {
             writer.run();
             return true;
         } catch (BadInput e) {
-            writeErrors.addAll(e.lines());
+            outputErrors.addAll(e.lines());
             return false;
         }
     }
 
     /** Notes that a file could not be written. The message is printed at exit. */
     public void addWriteError(String message) {
-        writeErrors.add(message);
+        outputErrors.add(message);
     }
 
     public boolean hasWriteErrors() {
-        return !writeErrors.isEmpty();
+        return !outputErrors.isEmpty();
     }
 
     /** The error messages for files that could not be written. Callers may add to the list; it is printed at exit. */
-    public List<String> writeErrors() {
-        return writeErrors;
+    public List<String> outputErrors() {
+        return outputErrors;
     }
 
     public boolean stackTrace() {

@@ -23,7 +23,7 @@ final class ColumnOptions {
 
     /** Whether {@code --design} or {@code --source} names a design. */
     boolean areNamed(SourceOptions sources) {
-        return !designs.names().isEmpty() || sources.hasFiles();
+        return !designs.names().isEmpty() || sources.isSourceGiven();
     }
 
     /**
@@ -33,7 +33,7 @@ final class ColumnOptions {
      */
     List<LitmusDesigns.DesignUnderTest> load(SourceOptions sources) {
         List<String> names = designs.names();
-        Design compiled = sources.compiledInsteadOf(designs);
+        Design compiled = sources.compileIfGiven(designs);
         if (names.isEmpty()) {
             Design design = compiled == null ? designs.loadOrReference() : compiled;
             return List.of(new LitmusDesigns.DesignUnderTest(design.name(), design, comparison.of(design)));

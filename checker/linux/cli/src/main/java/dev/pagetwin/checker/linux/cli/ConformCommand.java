@@ -160,7 +160,7 @@ final class ConformCommand extends Command {
             // The report points out known differences between Linux and the model that no longer occur. After a partial
             // run it must not, because a workload that was left out might still show them.
             boolean ranAllWorkloads = names.isEmpty();
-            return ranAllWorkloads ? report : report.withoutUnseenTitles();
+            return ranAllWorkloads ? report : report.forPartialRun();
         }
     }
 }

@@ -44,7 +44,7 @@ record KernelOpener(
                 kernel.setup(cache.cache(), command, context.progress()).buildingWith(buildOptions.llvm()),
                 searchSettings(search),
                 search.regressions(), // saved counterexamples, which are replayed before the search
-                new SourcesInModel(patch)); // tests the changed C files in the Java model, where that is possible
+                new AffectedFilesCheck(patch)); // tests the changed C files in the Java model, where that is possible
     }
 
     /**
@@ -76,7 +76,7 @@ record KernelOpener(
         return new KernelTarget(
                 prepared.vm(),
                 /* base= */ null, // there is no unpatched kernel to compare with
-                options.shellOptions(),
+                options.asCommandLine(),
                 // For an unmodified ("stock") kernel, pass the failures that are already known for its Linux version.
                 options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(search),

@@ -149,7 +149,7 @@ final class KernelOptions {
     }
 
     /** These options as the text of a shell command, for the line that says how to replay a failure. */
-    String shellOptions() {
+    String asCommandLine() {
         String text = repeatedShellOption("--kernel", kernelArguments)
                 + shellOption("--modules", modules)
                 + shellOption("--append", append)

@@ -89,7 +89,7 @@ final class KernelTestRunner implements TestRunner {
                     progress,
                     command.stop(),
                     Baseline.NONE,
-                    command.root().writeErrors()::add));
+                    command.root().outputErrors()::add));
         }
     }
 

@@ -74,7 +74,7 @@ final class ListCommand extends Command {
         }
         Catalog catalog = switch (list) {
             case "calls" -> CallList.calls(word);
-            case "states" -> kernel.isKernelGiven() ? observedStates() : StateList.constraints();
+            case "states" -> kernel.isKernelGiven() ? observedStates() : StateList.describeValues();
             case "invariants" -> LinuxLists.invariants();
             case "promises" -> LinuxLists.promises();
             case "kernels" -> LinuxLists.kernels(cache.cache());
@@ -94,7 +94,7 @@ final class ListCommand extends Command {
         try (ProgressReporter progress = progressReporter("list");
                 Runner runner =
                         new Runner(kernel.prepare(cache.cache(), this, progress).vm())) {
-            return StateList.observed(runner, progress);
+            return StateList.countValuesOnKernel(runner, progress);
         } catch (Runner.Crash e) {
             throw new Unsupported("INCONCLUSIVE: the kernel crashed with no program running");
         } catch (GuestException e) {

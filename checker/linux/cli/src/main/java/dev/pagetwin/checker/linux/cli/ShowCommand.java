@@ -104,20 +104,20 @@ final class ShowCommand extends Command {
     private int serve() {
         rejectOptions("with --serve", "--c");
         return outputs.serve(
-                this, selectedDesign(), design -> WholeCalls.opening(fileArgument, design, comparison.of(design)));
+                this, selectedDesign(), design -> WholeCalls.openFile(fileArgument, design, comparison.of(design)));
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */
     private @Nullable Design selectedDesign() {
-        Design compiled = sources.compiledInsteadOf(designs);
+        Design compiled = sources.compileIfGiven(designs);
         return compiled == null ? designs.loadIfSelected() : compiled;
     }
 
     /** Shows a counterexample of the model, and also writes the C program if {@code --c} is given. */
     private void showModelSteps(Path file, CexFiles.Input contents, StepShow printer) {
         // With --c, the C program takes the place of the usual text. --html, --itf and --json still give their output.
-        boolean writesOnlyC = reproducerFile != null && !outputs.writesFiles();
-        if (writesOnlyC || !printer.usesDesign(contents)) {
+        boolean writesOnlyC = reproducerFile != null && !outputs.writesHtmlOrItf();
+        if (writesOnlyC || !printer.willRunSteps(contents)) {
             rejectOptions("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
         // Translate first, so that steps without a C translation are rejected before anything is printed.

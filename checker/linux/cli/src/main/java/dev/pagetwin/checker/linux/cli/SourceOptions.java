@@ -65,14 +65,14 @@ final class SourceOptions {
     private @Nullable SourceDesign cachedDesign;
 
     /** Whether {@code --source} is given. */
-    boolean hasFiles() {
+    boolean isSourceGiven() {
         return !sources.isEmpty();
     }
 
     /** The tree to build as a whole kernel, or null. */
     @Nullable
     Path treeToBuild() {
-        return hasFiles() ? null : tree;
+        return isSourceGiven() ? null : tree;
     }
 
     /** Sets the tree, as if {@code --tree} had been given. */
@@ -93,11 +93,11 @@ final class SourceOptions {
      * @throws BadInput if the options conflict, or the files do not compile
      */
     @Nullable
-    Design compiledInsteadOf(DesignOptions javaDesigns) {
-        if (hasFiles() && javaDesigns.isGiven()) {
+    Design compileIfGiven(DesignOptions javaDesigns) {
+        if (isSourceGiven() && javaDesigns.isGiven()) {
             throw new BadInput("--source with " + javaDesigns.givenOptionName() + ": expected one of them");
         }
-        if (hasFiles()) {
+        if (isSourceGiven()) {
             return compileDesign();
         }
         if (!includes.isEmpty()) {

@@ -33,7 +33,7 @@ import java.util.Map;
  * that folio is called a <em>start state</em>. A start state is written as a list of <em>values</em>. For example,
  * {@code backing=shared,folio=pmd} has two values, and means a PMD-sized folio of shared memory.
  *
- * <p>If the user names no kernel, {@link #constraints} explains each value. Otherwise {@link #observed} sets up start
+ * <p>If the user names no kernel, {@link #describeValues} explains each value. Otherwise {@link #countValuesOnKernel} sets up start
  * states on that kernel, and shows which values really arise. For example, the kernel may refuse a request for a THP.
  */
 final class StateList {
@@ -54,7 +54,7 @@ final class StateList {
     private StateList() {}
 
     /** Lists each value with its meaning, and the other values that it needs. */
-    static Catalog constraints() {
+    static Catalog describeValues() {
         return Catalog.ofItems(
                 Dimension.VALUES,
                 StateList::linesOf,
@@ -89,7 +89,7 @@ final class StateList {
      * Builds enough start states on a kernel to cover all values, and lists the {@link Counts} of each value. The
      * output does not say which start states could not be built, because such a failure may reveal a security bug.
      */
-    static Catalog observed(Runner runner, Progress progress) {
+    static Catalog countValuesOnKernel(Runner runner, Progress progress) {
         Capabilities capabilities = FeatureProbe.features(runner);
         ValidStartStates validStarts = new ValidStartStates(capabilities);
         Dice random = new Dice(SEED);

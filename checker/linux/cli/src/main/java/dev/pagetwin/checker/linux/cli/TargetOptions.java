@@ -53,7 +53,7 @@ final class TargetOptions {
      * @throws BadInput if there is no target, and the current directory is no kernel tree
      */
     void chooseTarget(Command command, String... onlyForSource) {
-        boolean isTargetGiven = bootsKernel() || sources.hasFiles();
+        boolean isTargetGiven = bootsKernel() || sources.isSourceGiven();
         if (!isTargetGiven) {
             if (!Files.isRegularFile(Path.of("Kconfig"))) {
                 throw new BadInput(command.name() + ": the current directory is not the top of a Linux source tree; "
@@ -78,7 +78,7 @@ final class TargetOptions {
     void rejectIgnoredOptions(Command command) {
         if (!kernel.isKernelGiven()) {
             command.rejectOptions("without --kernel", "--modules");
-        } else if (!sources.hasFiles()) {
+        } else if (!sources.isSourceGiven()) {
             command.rejectOptions("with --kernel", "--tree", "--patch");
         }
         if (!bootsKernel()) {

@@ -108,7 +108,7 @@ final class TreeOptions {
                 + KernelOptions.shellOption("--config", config)
                 + KernelOptions.shellOption("--llvm", llvmValue(llvm))
                 + (debugOptions == DebugOptions.NONE ? " " : " --" + debugOptions.label() + " ")
-                + kernel.shellOptions();
+                + kernel.asCommandLine();
         return new LinuxTarget.Request(
                 tree,
                 patch == null ? null : patch.toString(),

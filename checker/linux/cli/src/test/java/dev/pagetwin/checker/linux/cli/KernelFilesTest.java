@@ -128,7 +128,7 @@ class KernelFilesTest {
                 Stop.NEVER,
                 Baseline.NONE,
                 error -> {});
-        return new SourcesInModel(null).check(KernelSource.CONTPTE.path(), tree, series, context);
+        return new AffectedFilesCheck(null).check(KernelSource.CONTPTE.path(), tree, series, context);
     }
 
     @ParameterizedTest

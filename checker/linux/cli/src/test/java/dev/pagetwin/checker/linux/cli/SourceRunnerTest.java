@@ -234,9 +234,9 @@ class SourceRunnerTest {
                 Overlay.NONE,
                 List.of(),
                 List.of(new Series.FileChange("arch/arm64/include/asm/pgtable.h", "a", "b", List.of())));
-        assertThat(new SourcesInModel(null).affectedFiles(temp, series)).isEmpty();
+        assertThat(new AffectedFilesCheck(null).affectedFiles(temp, series)).isEmpty();
         Output.write(temp.resolve(KernelSource.CONTPTE.path()), "");
         Output.write(temp.resolve(KernelSource.ADI.path()), "");
-        assertThat(new SourcesInModel(null).affectedFiles(temp, series)).containsExactly(KernelSource.CONTPTE.path());
+        assertThat(new AffectedFilesCheck(null).affectedFiles(temp, series)).containsExactly(KernelSource.CONTPTE.path());
     }
 }

@@ -12,7 +12,7 @@ class StateListTest {
     @Test
     void listsDefaultsMeaningsAndConstraints() {
         assertThat(Dimension.VALUES).noneMatch(value -> value.meaning().isEmpty());
-        assertThat(StateList.constraints().lines())
+        assertThat(StateList.describeValues().lines())
                 .containsSequence("backing=anon (default)", "  private anonymous memory", "  needs file=memfd")
                 .contains("  uffd-async");
     }
@@ -21,7 +21,7 @@ class StateListTest {
     @Tag("slow")
     void countsTheValuesThatAKernelShows() {
         try (Runner runner = new Runner(FakeKernel.CORRECT)) {
-            assertThat(StateList.observed(runner, (activity, done, total) -> {}).lines())
+            assertThat(StateList.countValuesOnKernel(runner, (activity, done, total) -> {}).lines())
                     .anyMatch(line -> line.matches("folio=small +[1-9]\\d* +[1-9]\\d* *"))
                     .anyMatch(line -> line.matches("place=migrated +[1-9]\\d* +0 +never arose"))
                     .anyMatch(line -> line.matches("swap=zram +[1-9]\\d* +- +page states cannot show it"));

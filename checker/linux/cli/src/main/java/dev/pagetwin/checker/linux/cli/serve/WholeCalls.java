@@ -43,7 +43,7 @@ public final class WholeCalls implements Moves {
      * @throws BadInput if the file is malformed, or does not suit the design
      * @throws Unsupported if the run is too long to display, or the model lacks a call of the test
      */
-    public static ServedModel opening(@Nullable Path file, @Nullable Design chosenDesign, Compare compare) {
+    public static ServedModel openFile(@Nullable Path file, @Nullable Design chosenDesign, Compare compare) {
         if (file == null || !file.toString().endsWith(Litmus.EXTENSION)) {
             return ServedModelLoader.openFile(file, chosenDesign, compare).withMoves(new WholeCalls());
         }

@@ -35,7 +35,7 @@ final class Saves implements AutoCloseable {
     private Stamps stampsOfLastRun = new Stamps(Map.of(), Map.of());
 
     /** The tests that are new or changed, and the changed files of the kernel. */
-    record Saved(List<Path> tests, SortedSet<Path> kernelFiles) {}
+    record Changes(List<Path> tests, SortedSet<Path> kernelFiles) {}
 
     /** The stamp of each test, and of each file that the kernel is made from. */
     private record Stamps(Map<Path, String> tests, Map<Path, String> kernelFiles) {}
@@ -61,7 +61,7 @@ final class Saves implements AutoCloseable {
      * interrupts.
      */
     @Nullable
-    Saved await(Stop stop) {
+    Changes await(Stop stop) {
         SortedSet<Path> changedSources = new TreeSet<>();
         Stamps latest = stampsOfLastRun;
         while (!stop.shouldStop()) {
@@ -69,13 +69,13 @@ final class Saves implements AutoCloseable {
             LockSupport.parkNanos(QUIET_PERIOD.toNanos());
             List<Path> changedDuringPause = treeWatch == null ? List.of() : treeWatch.takeChangedSources();
             changedSources.addAll(changedDuringPause);
-            if (files.takeEvents()) {
+            if (files.pollForChanges()) {
                 latest = takeStamps();
             }
             boolean wasQuiet = changedDuringPause.isEmpty() && latest.equals(beforePause);
             boolean hasChangedSinceLastRun = !changedSources.isEmpty() || !latest.equals(stampsOfLastRun);
             if (wasQuiet && hasChangedSinceLastRun) {
-                Saved saved = changesSinceLastRun(latest, changedSources);
+                Changes saved = changesSinceLastRun(latest, changedSources);
                 stampsOfLastRun = latest;
                 // If the user has only deleted a test, there is nothing to run.
                 if (!saved.tests().isEmpty() || !saved.kernelFiles().isEmpty()) {
@@ -92,12 +92,12 @@ final class Saves implements AutoCloseable {
         return new Stamps(tests, files.stampKernelFiles(gitHeadFiles));
     }
 
-    private Saved changesSinceLastRun(Stamps latest, SortedSet<Path> changedSources) {
+    private Changes changesSinceLastRun(Stamps latest, SortedSet<Path> changedSources) {
         SortedSet<Path> kernelFiles = new TreeSet<>(changedSources);
         kernelFiles.addAll(newOrChanged(stampsOfLastRun.kernelFiles(), latest.kernelFiles()));
         // The reverse comparison finds deleted files. Deleting a patch changes the kernel too.
         kernelFiles.addAll(newOrChanged(latest.kernelFiles(), stampsOfLastRun.kernelFiles()));
-        return new Saved(newOrChanged(stampsOfLastRun.tests(), latest.tests()), kernelFiles);
+        return new Changes(newOrChanged(stampsOfLastRun.tests(), latest.tests()), kernelFiles);
     }
 
     private static List<Path> newOrChanged(Map<Path, String> before, Map<Path, String> after) {

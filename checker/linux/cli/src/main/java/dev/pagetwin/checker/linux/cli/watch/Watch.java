@@ -66,7 +66,7 @@ public final class Watch {
         try (Saves saves = new Saves(inputs)) {
             saves.start();
             runArguments(inputs.tests(), saves.tests());
-            for (Saves.Saved changes = await(saves); changes != null; changes = await(saves)) {
+            for (Saves.Changes changes = await(saves); changes != null; changes = await(saves)) {
                 runAfterSave(changes, saves.tests());
             }
         }
@@ -80,7 +80,7 @@ public final class Watch {
         }
     }
 
-    private Saves.@Nullable Saved await(Saves saves) {
+    private Saves.@Nullable Changes await(Saves saves) {
         if (!command.stop().shouldStop()) {
             printLine("watch: waiting for a save; Ctrl-C ends");
         }
@@ -92,7 +92,7 @@ public final class Watch {
      * the save affects. These are two separate runs, because one broken test ends a whole run with an error, and would
      * hide the result of the test that the user has just saved.
      */
-    private void runAfterSave(Saves.Saved changes, List<Path> allTests) {
+    private void runAfterSave(Saves.Changes changes, List<Path> allTests) {
         boolean kernelHasChanged = !changes.kernelFiles().isEmpty();
         if (kernelHasChanged) {
             closeKernel.run();
@@ -126,7 +126,7 @@ public final class Watch {
     private void runArguments(List<Path> arguments, List<Path> tests) {
         // The run adds a message to this shared list if it cannot write an output file. pagetwin normally prints the
         // list at exit. In watch mode, we print and clear it after each run.
-        List<String> errors = command.root().writeErrors();
+        List<String> errors = command.root().outputErrors();
         try {
             int code = runTests.applyAsInt(arguments);
             exitCode = errors.isEmpty() ? code : ExitCode.BAD_INPUT;

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /**
  * Knows which files {@code run --watch} depends on, and takes a <em>stamp</em> of each: its inode, size and change
  * time. Every save changes the stamp, whether the editor writes in place or renames a copy. Taking stamps also puts
- * inotify watches on the files' directories, so that {@link #takeEvents} can say when to take them again.
+ * inotify watches on the files' directories, so that {@link #pollForChanges} can say when to take them again.
  */
 final class WatchedFiles implements AutoCloseable {
     /**
@@ -37,7 +37,7 @@ final class WatchedFiles implements AutoCloseable {
     }
 
     /** Empties inotify's queue. Returns whether anything has happened in a watched directory since the last call. */
-    boolean takeEvents() {
+    boolean pollForChanges() {
         return !events.takeChangedPaths().isEmpty();
     }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class WholeCallsTest {
     private static LivePage open(Path file) {
-        return new LivePage(WholeCalls.opening(file, null, Compare.STATE));
+        return new LivePage(WholeCalls.openFile(file, null, Compare.STATE));
     }
 
     private static LivePage duringMunmap() {
@@ -67,7 +67,7 @@ class WholeCallsTest {
     @Tag("slow")
     void theSearchLetsOneCallInterruptAnother() {
         LivePage page =
-                new LivePage(WholeCalls.opening(Path.of("restore-deferred-to-set-pte"), null, Compare.STATE), 0);
+                new LivePage(WholeCalls.openFile(Path.of("restore-deferred-to-set-pte"), null, Compare.STATE), 0);
         List<String> messages =
                 page.type("mmap mte=yes", "stg tag=1", "madvise.pageout").search();
         assertThat(messages.get(messages.size() - 2)).contains("No failure within 2 calls:");

@@ -32,7 +32,7 @@ class SavesTest {
         saves.start();
     }
 
-    private Saves.Saved next() {
+    private Saves.Changes next() {
         return saves.await(Thread.currentThread()::isInterrupted);
     }
 

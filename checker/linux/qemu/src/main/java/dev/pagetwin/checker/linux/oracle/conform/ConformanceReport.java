@@ -42,7 +42,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
      * Returns a copy in which each limit lists only the titles that were seen, so that no title is stale. Use it if
      * only some workloads (sets of calls to compare) have run: a workload that was left out might have shown the title.
      */
-    public ConformanceReport withoutUnseenTitles() {
+    public ConformanceReport forPartialRun() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(titlesByLimit);
         seen.replaceAll((limit, titles) -> titles.stream().filter(this::wasSeen).toList());
         seen.values().removeIf(List::isEmpty);

@@ -40,7 +40,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param patch the value of {@code --patch}, for the replay command
  */
-record SourcesInModel(@Nullable Path patch) implements ModelCheck {
+record AffectedFilesCheck(@Nullable Path patch) implements ModelCheck {
     /** A message names this many headers, and only counts the rest. */
     private static final int MAX_HEADERS_IN_MESSAGE = 2;
 
