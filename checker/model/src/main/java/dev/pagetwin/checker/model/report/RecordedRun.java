@@ -148,7 +148,7 @@ public record RecordedRun(
         Side spec = new Side(specMachine, Accounting.of(specMachine));
         Side impl = traced.getOrNullIfThrown(
                 () -> new Side(twin.implMachine(), twin.implementation().readAccounting(specMachine)));
-        if (spec.equals(impl)) {
+        if (impl != null && spec.equals(impl)) {
             // This saves much memory, because successive states of the specification share their unchanged parts.
             impl = spec;
         }
