@@ -46,7 +46,7 @@ final class PageTagsForC {
     /** Whether the C code has restored tags to the peek page since {@link #beginPeek}. */
     private boolean peekFoundTags;
 
-    /** Pages whose latest {@link #tryLock} has succeeded, and whose PG_mte_tagged has not been set since. */
+    /** Pages for which {@link #tryLock} has succeeded, and whose PG_mte_tagged has not been set since. */
     private final BitSet tagLockedPages = new BitSet();
 
     PageTagsForC(ArchEnv env) {
@@ -112,7 +112,9 @@ final class PageTagsForC {
             return true; // the peek page has no flags, and must accept every restore
         }
         boolean taken = env.tryTagLock(Ids.pfn(pfn));
-        tagLockedPages.set(pfn, taken);
+        if (taken) {
+            tagLockedPages.set(pfn);
+        }
         return taken;
     }
 

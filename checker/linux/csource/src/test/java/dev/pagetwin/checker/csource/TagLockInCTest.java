@@ -58,6 +58,15 @@ class TagLockInCTest {
         assertThat(race("", "try_page_mte_tagging", "")).isNull();
     }
 
+    /** A second try fails, since the hook itself holds the lock. That must not hide that the first one succeeded. */
+    @Test
+    void aHookThatTakesTheTagLockMustSetTheFlagAlsoAfterASecondTry() throws Exception {
+        Divergence divergence = race("try_page_mte_tagging(target)", "try_page_mte_tagging", "");
+
+        assertThat(divergence.differences())
+                .anyMatch(difference -> difference.impl().contains("takes PG_mte_lock without setting PG_mte_tagged"));
+    }
+
     @Test
     @Tag("slow")
     void aSpinlockPreservesTags() throws Exception {
