@@ -176,7 +176,8 @@ final class SwapInRuns extends PteRuns {
                 return i;
             }
             // The page is dirty, since its slot is freed and no copy in swap remains.
-            frameWords[frame + i] = FrameWord.ofNewPage(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
+            frameWords[frame + i] =
+                    FrameWord.ofNewPage(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
             // The template has PFN 0, so advancing it sets the PFN.
             ptes[at + i] = PteCodec.advance(template, frame + i);
             // swapInRun() updates the counters of free slots afterwards.

@@ -111,8 +111,9 @@ final class ZapRuns extends PteRuns {
      */
     private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean anyPins) {
         long pte = PteCodec.canonical(ptes[at]);
-        boolean belongsToRun =
-                swapped ? PteCodec.isSwap(pte) : isPresentNonContpte(pte) && frames.isSmallAndUncached(PteCodec.pfn(pte));
+        boolean belongsToRun = swapped
+                ? PteCodec.isSwap(pte)
+                : isPresentNonContpte(pte) && frames.isSmallAndUncached(PteCodec.pfn(pte));
         if (!belongsToRun) {
             return false;
         }

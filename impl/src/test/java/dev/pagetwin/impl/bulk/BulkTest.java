@@ -310,7 +310,8 @@ class BulkTest {
         assertThat(populateRuns.populate(0, Ids.vpn(0), PAGES, Ids.pfn(0), 1)).isEqualTo(block);
         assertThat(forkRuns.fork(0, 1, Ids.vpn(0), PAGES)).isEqualTo(firstOfChild);
         assertThat(forkRuns.fork(0, 1, Ids.vpn(firstOfChild), PAGES)).isEqualTo(block - firstOfChild);
-        assertThat(protectRuns.protect(new Mprotect(core), 0, Ids.vpn(0), PAGES)).isEqualTo(block);
+        assertThat(protectRuns.protect(new Mprotect(core), 0, Ids.vpn(0), PAGES))
+                .isEqualTo(block);
         assertThat(moveRuns.move(0, Ids.vpn(0), Ids.vpn(2 * block), PAGES)).isEqualTo(block);
         assertThat(zapRuns.zap(0, Ids.vpn(2 * block), PAGES)).isEqualTo(block);
         assertThat(core.frames.isFree(Ids.pfn(0))).as("the page frame is free").isFalse();

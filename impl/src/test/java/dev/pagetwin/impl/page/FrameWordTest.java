@@ -79,7 +79,8 @@ class FrameWordTest {
                 assertThat(frames.isSmallAndUncached(PFN))
                         .as("the folio is small and in no cache")
                         .isTrue();
-                assertThat(frames.dropMappingAndReference(PFN, /* dirty= */ false)).isFalse();
+                assertThat(frames.dropMappingAndReference(PFN, /* dirty= */ false))
+                        .isFalse();
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.afterUnmapping(word));
                 shared++;
             }

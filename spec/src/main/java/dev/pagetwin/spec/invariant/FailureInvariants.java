@@ -33,19 +33,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code checks.expect(condition, location...)} records one check.
  */
 final class FailureInvariants {
-    static final List<Invariant> ALL = List.of(
-            Invariant.named("StepGivesUpOnConflict")
-                    .says(
-                            "Taking a folio away fails exactly if it is in use or an allocation fails, and a fault retries only if its PTEs no longer match its folio.")
-                    .onKernels(KernelCheck.NEEDS_STEPS)
-                    .checkedOnSteps((step, checks) -> {
-                        checkFolioInUse(step, checks);
-                        checkUnmap(step, checks);
-                        checkSwapIsFull(step, checks);
-                        FaultRetries.check(step, checks);
-                        checkOutOfMemory(step, checks);
-                        checkFailedReservation(step, checks);
-                    }));
+    static final List<Invariant> ALL = List.of(Invariant.named("StepGivesUpOnConflict")
+            .says(
+                    "Taking a folio away fails exactly if it is in use or an allocation fails, and a fault retries only if its PTEs no longer match its folio.")
+            .onKernels(KernelCheck.NEEDS_STEPS)
+            .checkedOnSteps((step, checks) -> {
+                checkFolioInUse(step, checks);
+                checkUnmap(step, checks);
+                checkSwapIsFull(step, checks);
+                FaultRetries.check(step, checks);
+                checkOutOfMemory(step, checks);
+                checkFailedReservation(step, checks);
+            }));
 
     private FailureInvariants() {}
 

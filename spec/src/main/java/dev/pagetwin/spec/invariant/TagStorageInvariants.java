@@ -148,8 +148,6 @@ final class TagStorageInvariants {
 
     /** Whether the page's folio can have tags, would keep some of them in this block, and has no storage yet. */
     private static boolean folioNeedsBlock(Machine m, Pfn page, Pfn block) {
-        return m.pagesOf(page).stream().allMatch(m::taggable)
-                && m.blocks(page).contains(block)
-                && !m.hasStorage(page);
+        return m.pagesOf(page).stream().allMatch(m::taggable) && m.blocks(page).contains(block) && !m.hasStorage(page);
     }
 }

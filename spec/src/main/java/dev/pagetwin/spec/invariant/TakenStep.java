@@ -33,7 +33,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record TakenStep(Machine before, Op op, boolean hasRace, Result result, Machine after) {
     /** Takes an operation that may be wrapped in {@link Raced}, and unwraps it. */
     public TakenStep(Machine before, Op op, Result result, Machine after) {
-        this(before, Raced.withoutRace(op), op instanceof Raced raced && raced.race() instanceof PteRace, result, after);
+        this(
+                before,
+                Raced.withoutRace(op),
+                op instanceof Raced raced && raced.race() instanceof PteRace,
+                result,
+                after);
     }
 
     public TakenStep(Machine before, Op op, Outcome outcome) {

@@ -80,7 +80,8 @@ final class DirtyStateChecks {
             // Tables and special pages, such as the zero page, have no dirty state to keep.
             if (oldPte != null && !oldPte.table() && !oldPte.special()) {
                 removals.put(oldPte.frame(), store);
-                largestRemovalPages = Math.max(largestRemovalPages, store.entry().pages());
+                largestRemovalPages =
+                        Math.max(largestRemovalPages, store.entry().pages());
             }
         }
 

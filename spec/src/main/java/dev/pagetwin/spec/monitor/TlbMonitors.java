@@ -22,8 +22,7 @@ import java.util.Set;
  */
 final class TlbMonitors {
     /** Before a PTE maps another page, or a mapping of another size, the old PTE is cleared and flushed. */
-    static final Monitor BREAK_BEFORE_MAKE =
-            new Monitor(MmuRule.BREAK_BEFORE_MAKE, TlbMonitors::checkBreakBeforeMake);
+    static final Monitor BREAK_BEFORE_MAKE = new Monitor(MmuRule.BREAK_BEFORE_MAKE, TlbMonitors::checkBreakBeforeMake);
 
     /** A contpte block that was cleared is flushed before it is set with other permissions. */
     static final Monitor BLOCK_FLUSHED_BEFORE_SET =

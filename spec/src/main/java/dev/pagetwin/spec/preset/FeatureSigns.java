@@ -65,7 +65,8 @@ final class FeatureSigns {
         }
         for (int i = 0; i < blockSize; i++) {
             Pte.Present entry = page.space().present(start.plus(i));
-            if (entry == null || !entry.cleanAndYoung().equals(first.cleanAndYoung().withPage(framesOfFolio.get(i)))) {
+            if (entry == null
+                    || !entry.cleanAndYoung().equals(first.cleanAndYoung().withPage(framesOfFolio.get(i)))) {
                 return false;
             }
         }
@@ -97,7 +98,8 @@ final class FeatureSigns {
 
     /** Whether mprotect changes the PTE next, or has changed the VMA, which mmap always makes read-write. */
     static boolean isProtected(UserPage page) {
-        boolean changesNext = page.space().call() instanceof Call.Protecting call && call.next().equals(page.va());
+        boolean changesNext = page.space().call() instanceof Call.Protecting call
+                && call.next().equals(page.va());
         return changesNext || page.vmaIs(vma -> vma.prot() != Prot.RW);
     }
 

@@ -48,7 +48,8 @@ final class PresetGenerator {
         Preset wholePaths = new Preset(name, description, bounds, paths, Set.of());
         Set<String> disabled = unwantedOperations(wholePaths, wanted);
         for (String item : offItems) {
-            boolean disablesOnlyValues = wanted.contains(TableText.operation(item).name());
+            boolean disablesOnlyValues =
+                    wanted.contains(TableText.operation(item).name());
             if (disablesOnlyValues) {
                 disabled.addAll(TableText.disabled(item, bounds));
             }

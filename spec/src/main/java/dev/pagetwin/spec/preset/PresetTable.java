@@ -126,7 +126,8 @@ final class PresetTable {
     private Preset withProperty(Preset preset, String key, String value) {
         return switch (key) {
             case "about" -> new Preset(preset.name(), value, preset.bounds(), preset.paths(), preset.disabled());
-            case "on" -> new Preset(preset.name(), preset.description(), preset.bounds(), paths(value), preset.disabled());
+            case "on" ->
+                new Preset(preset.name(), preset.description(), preset.bounds(), paths(value), preset.disabled());
             case "off" ->
                 new Preset(
                         preset.name(),

@@ -146,9 +146,12 @@ public final class Presets {
             case "pairs" -> Features.pairs(pair -> true);
             case "core" -> Features.pairs(Presets::isCorePair);
             case "triples" -> Features.triples();
-            case Widening.FAMILY -> TABLE.widenedNames().stream().map(Presets::get).toList();
+            case Widening.FAMILY ->
+                TABLE.widenedNames().stream().map(Presets::get).toList();
             default ->
-                HAND_WRITTEN.stream().filter(preset -> preset.family().equals(family)).toList();
+                HAND_WRITTEN.stream()
+                        .filter(preset -> preset.family().equals(family))
+                        .toList();
         };
     }
 

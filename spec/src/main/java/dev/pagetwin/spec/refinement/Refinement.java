@@ -45,8 +45,8 @@ public final class Refinement {
 
     /** Returns the specification's state with the design's tags, tag flags, tag storage and saved tags. */
     private static Machine withChoicesOfDesign(Machine specified, Machine design) {
-        IdMap<Pfn, Page> pages = IdMap.of(
-                specified.bounds().pfns(), pfn -> withTagsAndStorageOf(design.page(pfn), specified.page(pfn)));
+        IdMap<Pfn, Page> pages =
+                IdMap.of(specified.bounds().pfns(), pfn -> withTagsAndStorageOf(design.page(pfn), specified.page(pfn)));
         Machine withDesignsTags = new Machine(
                 specified.bounds(),
                 specified.mms(),

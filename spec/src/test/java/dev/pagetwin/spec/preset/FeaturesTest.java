@@ -73,7 +73,8 @@ class FeaturesTest {
     @Test
     void eachPairIsAPresetOrHasAReason() {
         int features = Features.ALL.size();
-        assertThat(Presets.presetOrFamily("pairs").size() + Features.incompatiblePairs().size())
+        assertThat(Presets.presetOrFamily("pairs").size()
+                        + Features.incompatiblePairs().size())
                 .isEqualTo(features * (features - 1) / 2);
         assertThat(Presets.named("contpte+shmem")).isNull();
         assertThat(Features.conflict(List.of("shmem", "fork", "contpte"))).contains("no large folios in shmem");

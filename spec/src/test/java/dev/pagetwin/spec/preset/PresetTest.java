@@ -94,7 +94,8 @@ class PresetTest {
                         .filter(name -> !name.equals(kind))
                         .forEach(others::add);
                 others.remove(text);
-                Preset without = new Preset(preset.name(), preset.description(), preset.bounds(), preset.paths(), others);
+                Preset without =
+                        new Preset(preset.name(), preset.description(), preset.bounds(), preset.paths(), others);
                 assertThat(sizes.get(kind))
                         .as(text)
                         .isLessThan(operations(without.alphabet()).size());
@@ -122,7 +123,8 @@ class PresetTest {
 
     /** Decides from an operation's text whether it is disabled, independently of the preset's own code. */
     private static Predicate<Op> frozen(Preset preset, OpKind kind) {
-        boolean off = Preset.OPTIONAL_PATHS.contains(kind.path()) && !preset.paths().contains(kind.path());
+        boolean off =
+                Preset.OPTIONAL_PATHS.contains(kind.path()) && !preset.paths().contains(kind.path());
         boolean unmanaged =
                 kind.path().equals(Preset.STORAGE) && preset.bounds().regions().isEmpty();
         if (off || unmanaged || preset.disabled().contains(kind.name())) {
@@ -198,8 +200,8 @@ class PresetTest {
     /** Some bugs need three paths at once, such as THP, mremap and migration. */
     @Test
     void anyThreePathsShareAPreset() {
-        List<String> paths =
-                Stream.concat(Preset.OPTIONAL_PATHS.stream(), Stream.of(Preset.STORAGE)).toList();
+        List<String> paths = Stream.concat(Preset.OPTIONAL_PATHS.stream(), Stream.of(Preset.STORAGE))
+                .toList();
         for (String a : paths) {
             for (String b : paths) {
                 List<Preset> withBoth = Presets.HAND_WRITTEN.stream()

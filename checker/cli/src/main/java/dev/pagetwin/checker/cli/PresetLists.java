@@ -27,9 +27,8 @@ final class PresetLists {
      */
     static Catalog features(String names) {
         if (!names.isEmpty()) {
-            List<String> wanted =
-                    PresetSelection.ofFeatures(/* optionName= */ "list features", names)
-                            .features();
+            List<String> wanted = PresetSelection.ofFeatures(/* optionName= */ "list features", names)
+                    .features();
             return Catalog.ofItems(
                     Features.ALL.stream()
                             .filter(feature -> wanted.contains(feature.name()))

@@ -86,10 +86,12 @@ class LeakVerdictTest {
             """)
     void aFieldThatCanHideALeakIsNamed(String name, String fields) throws Exception {
         Design design = design(name);
-        assertThat(DesignCoverage.resultsForUntestedParts(design)).singleElement().satisfies(gap -> {
-            assertThat(gap.text()).startsWith("INCONCLUSIVE: leaks in " + fields + " cannot be judged");
-            assertThat(gap.detail()).contains("public void leakedTags(", "entries of " + fields);
-        });
+        assertThat(DesignCoverage.resultsForUntestedParts(design))
+                .singleElement()
+                .satisfies(gap -> {
+                    assertThat(gap.text()).startsWith("INCONCLUSIVE: leaks in " + fields + " cannot be judged");
+                    assertThat(gap.detail()).contains("public void leakedTags(", "entries of " + fields);
+                });
     }
 
     @Test

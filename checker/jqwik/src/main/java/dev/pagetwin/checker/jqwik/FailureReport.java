@@ -54,7 +54,8 @@ final class FailureReport {
         try {
             Counterexamples.save(file, cex);
             String replayCommand = ReplayCommands.forCexFile(cex, design, file.toString());
-            String html = CexPage.ofFailure(cex, recording, design, replayCommand).html();
+            String html =
+                    CexPage.ofFailure(cex, recording, design, replayCommand).html();
             AtomicFile.write(page, html.getBytes(StandardCharsets.UTF_8));
             lines.addAll(FailureAdvice.nextStepLines(cex, design, file));
             lines.add("written to " + file + ", with a report in " + page.getFileName());

@@ -255,7 +255,8 @@ public final class JunitCheck implements FailureWriter {
     private static List<String> describeParts(RunResult result, Predicate<TestResult> wanted) {
         List<String> lines = new ArrayList<>();
         for (TestResult part : result.tests()) {
-            boolean isWorthPrinting = part.verdict() != Verdict.PASS || !part.detail().isEmpty();
+            boolean isWorthPrinting =
+                    part.verdict() != Verdict.PASS || !part.detail().isEmpty();
             if (wanted.test(part) && isWorthPrinting) {
                 lines.add(headline(part));
                 part.detail().lines().forEach(lines::add);

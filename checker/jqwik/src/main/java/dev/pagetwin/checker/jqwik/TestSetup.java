@@ -157,7 +157,8 @@ record TestSetup(LockstepChains settings) {
         ChainGenerator(ChainStatistics statistics, int genSize) {
             this.statistics = statistics;
             this.genSize = genSize;
-            this.presets = MachineArbitraries.presets(settings.presets, settings.design).generator(genSize);
+            this.presets = MachineArbitraries.presets(settings.presets, settings.design)
+                    .generator(genSize);
         }
 
         @Override

@@ -39,8 +39,8 @@ final class RemoteParentLinks {
         int partitions = hashPartitions;
         int[] owningSlice = {Slice.ownerOfPosition(position, slices, partitions)};
         // Look the link up on the executor, so that only this link travels to the driver.
-        JavaRDD<long[]> lookup = links.map(
-                linksOfSlice -> encode(Slice.findParentLink(linksOfSlice, position, slices, partitions)));
+        JavaRDD<long[]> lookup =
+                links.map(linksOfSlice -> encode(Slice.findParentLink(linksOfSlice, position, slices, partitions)));
         List<long[]> found = lookup.collectPartitions(owningSlice)[0];
         return decode(found.get(0));
     }

@@ -141,8 +141,9 @@ final class SparkCluster implements SearchCluster {
             List<T> results = new ArrayList<>();
             // One task for each job. Spark needs at least one task, even without jobs.
             int tasks = Math.max(1, serialisedJobs.size());
-            List<byte[]> serialisedResults =
-                    spark.parallelize(serialisedJobs, tasks).map(SerialisedJobs::run).collect();
+            List<byte[]> serialisedResults = spark.parallelize(serialisedJobs, tasks)
+                    .map(SerialisedJobs::run)
+                    .collect();
             for (byte[] bytes : serialisedResults) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
                 T result = (T) SerialisedJobs.deserialise(bytes);

@@ -49,7 +49,8 @@ public class Adi implements ArchHooks {
 
     /** An empty store. Linux has 256 descriptors that cover 8 MiB each. The model has two that cover two pages each. */
     private TagStore newStore() {
-        return new TagStore(descriptors(), pagesPerDescriptor(), env().geometry().tagBytes());
+        return new TagStore(
+                descriptors(), pagesPerDescriptor(), env().geometry().tagBytes());
     }
 
     /** The number of tag storage descriptors per address space. */

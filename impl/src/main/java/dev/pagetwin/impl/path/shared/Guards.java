@@ -152,8 +152,8 @@ public final class Guards {
     }
 
     /**
-     * The preconditions of a fault that maps a new large folio: a writable {@link #requireAlignedRange} whose PTEs are all
-     * empty, and free frames from {@code pfn}.
+     * The preconditions of a fault that maps a new large folio: a writable {@link #requireAlignedRange} whose PTEs are
+     * all empty, and free frames from {@code pfn}.
      */
     public @Nullable Rejection canBeginLargeFault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = requireAlignedRange(mm, va, order);
@@ -264,8 +264,8 @@ public final class Guards {
     }
 
     /**
-     * {@code get_swap_pages}: requires {@link #requireFreeSlots}, on a swap device that is on. Linux fills the devices in
-     * order of priority, so no device of higher priority may have room for the folio.
+     * {@code get_swap_pages}: requires {@link #requireFreeSlots}, on a swap device that is on. Linux fills the devices
+     * in order of priority, so no device of higher priority may have room for the folio.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
         // NO_SLOT stands for an allocation that fails. It names no device, so any device that is on will do.

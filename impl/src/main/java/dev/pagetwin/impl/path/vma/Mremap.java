@@ -311,7 +311,8 @@ public class Mremap extends KernelPath {
             k.mms.removeVmas(mm, from, oldLen);
             k.calls.end(mm);
         } else {
-            k.calls.recordMremap(mm, from, oldLen, k.calls.mremapDestination(mm), newLen, next, k.calls.rollingBack(mm));
+            k.calls.recordMremap(
+                    mm, from, oldLen, k.calls.mremapDestination(mm), newLen, next, k.calls.rollingBack(mm));
         }
     }
 

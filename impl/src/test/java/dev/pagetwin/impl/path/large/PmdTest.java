@@ -99,10 +99,14 @@ class PmdTest {
         Kernel k = owner();
         ok(k.mremap.mremap(0, FIRST, 4, 4, 8));
         ok(k.mremap.movePte(0, /* tableFails= */ false));
-        assertThat(k.view().beginsPmdMapping(0, 8)).as("va 8 is mapped by a PMD").isTrue();
+        assertThat(k.view().beginsPmdMapping(0, 8))
+                .as("va 8 is mapped by a PMD")
+                .isTrue();
         readsBack(k, 0, 8);
         ok(k.mremap.mremap(0, 8, 4, 4, 14));
-        assertThat(k.view().beginsPmdMapping(0, 8)).as("va 8 is mapped by a PMD").isFalse();
+        assertThat(k.view().beginsPmdMapping(0, 8))
+                .as("va 8 is mapped by a PMD")
+                .isFalse();
         for (int i = 0; i < 4; i++) {
             ok(k.mremap.movePte(0, /* tableFails= */ false));
         }

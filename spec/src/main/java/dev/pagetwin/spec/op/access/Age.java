@@ -120,7 +120,8 @@ public final class Age {
             // The racing store writes the data that the page already has, so it only sets the PTE's flags.
             Machine out = races ? new Store(mm, va, m.page(page).data()).step(m).machine() : m;
             // This process has one PTE for each page of the folio, so a higher count means other mappings.
-            boolean isMappedOnlyHere = Folios.mappingReferences(m, page) == m.folio(page).pages();
+            boolean isMappedOnlyHere =
+                    Folios.mappingReferences(m, page) == m.folio(page).pages();
             return Outcome.ok(isMappedOnlyHere ? AccessFlags.markFolioOld(out, mm, page) : out);
         }
     }

@@ -172,7 +172,8 @@ public final class Batch {
         @Override
         public Outcome step(Machine m) {
             List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ false);
-            return Outcome.ok(LargeLazyFree.advise(m, mm, batch, m.mm(mm).presentAt(va).page()));
+            return Outcome.ok(
+                    LargeLazyFree.advise(m, mm, batch, m.mm(mm).presentAt(va).page()));
         }
     }
 

@@ -95,8 +95,8 @@ public final class Pmd {
         @Override
         public Outcome step(Machine m) {
             // A page that is exclusive and pinned must stay mapped, so it gets no migration entry.
-            boolean getsMigrationEntries =
-                    freeze && !Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page());
+            boolean getsMigrationEntries = freeze
+                    && !Mapping.isExclusiveAndPinned(m, m.mm(mm).presentAt(va).page());
             Machine out = getsMigrationEntries ? PmdMappings.toMigrationEntries(m, mm, va) : m;
             return Outcome.ok(PmdMappings.split(out, mm, va));
         }

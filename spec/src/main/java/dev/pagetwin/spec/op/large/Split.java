@@ -70,7 +70,8 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
         Machine out = m;
         for (Pfn subpage : m.pagesOf(page)) {
             int order = newOrderOf(subpage);
-            boolean isHeadOfNewFolio = Bounds.aligned(subpage.index(), order, m.bounds().pages());
+            boolean isHeadOfNewFolio =
+                    Bounds.aligned(subpage.index(), order, m.bounds().pages());
             if (isHeadOfNewFolio) {
                 Folio piece = new Folio(
                         order, folio.lock(), /* to= */ null, folio.dirty(), /* writeback= */ false, m.slotOf(subpage));

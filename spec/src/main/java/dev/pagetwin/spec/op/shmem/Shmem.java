@@ -88,7 +88,8 @@ public final class Shmem {
             }
             Page untagged = m.blank();
             boolean zeroingAlsoSetsTags = m.bounds().profile().scrub(); // as on SPARC
-            Page zeroed = zeroingAlsoSetsTags ? untagged.withTags(m.zeroContent().tags()) : untagged;
+            Page zeroed =
+                    zeroingAlsoSetsTags ? untagged.withTags(m.zeroContent().tags()) : untagged;
             return Outcome.ok(m.withFolio(page, Folio.NEW)
                     .withPage(page, zeroed)
                     .withFile(m.file().with(off, new FileEntry.Resident(page))));

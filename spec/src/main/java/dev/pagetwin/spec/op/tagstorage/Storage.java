@@ -74,7 +74,8 @@ public final class Storage {
         }
 
         private Pte.Present newPte(Machine m) {
-            return Mprotect.withVmaAttributes(m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
+            return Mprotect.withVmaAttributes(
+                    m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
         }
     }
 

@@ -45,7 +45,8 @@ public final class ChainScore {
         for (SeededBug bug : bugs) {
             for (String randomSeed : randomSeeds) {
                 Optional<ChainSearch.Found> result = ChainSearch.search(bug, randomSeed);
-                result.ifPresent(found -> shrunkLengths.add(found.shrunkActions().size()));
+                result.ifPresent(
+                        found -> shrunkLengths.add(found.shrunkActions().size()));
                 String columns = result.map(ChainScore::columnsOf).orElse("-\t-\t-");
                 System.out.println(bug.id() + "\t" + randomSeed + "\t" + columns);
             }

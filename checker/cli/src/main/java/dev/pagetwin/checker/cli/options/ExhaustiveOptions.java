@@ -58,7 +58,8 @@ public final class ExhaustiveOptions {
      * @param specOnly whether to search the specification alone, without the design
      * @param depth the maximum number of steps, or {@link ExplorationSettings#NO_DEPTH_LIMIT}
      */
-    public ExhaustiveCheck newCheck(Design design, Compare compare, @Nullable SeededBug bug, boolean specOnly, int depth) {
+    public ExhaustiveCheck newCheck(
+            Design design, Compare compare, @Nullable SeededBug bug, boolean specOnly, int depth) {
         return new ExhaustiveCheck(
                 design,
                 compare,

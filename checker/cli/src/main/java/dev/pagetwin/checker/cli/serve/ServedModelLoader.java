@@ -48,8 +48,7 @@ public final class ServedModelLoader {
                     .run();
             return openRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
         }
-        ServedModel model =
-                selected == null ? openOnOwnDesign(input) : openOnSelectedDesign(input, selected, compare);
+        ServedModel model = selected == null ? openOnOwnDesign(input) : openOnSelectedDesign(input, selected, compare);
         return enlargedIfPossible(checkedAndCutAtFailure(model));
     }
 

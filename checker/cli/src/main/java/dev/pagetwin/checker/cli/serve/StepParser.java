@@ -45,9 +45,8 @@ record StepParser(Machine machine, int stepNumber) {
     Op parseTyped(String line, SelectedPage selectedPage) {
         // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
-        List<String> argumentNames = Ops.kindOf(parse(step)).args().stream()
-                .map(OpKind.Arg::name)
-                .toList();
+        List<String> argumentNames =
+                Ops.kindOf(parse(step)).args().stream().map(OpKind.Arg::name).toList();
         Op op = parse(selectedPage.appendDefaultArguments(step, argumentNames, /* defaultable= */ "mm", "va"));
         requirePossible(op);
         return op;

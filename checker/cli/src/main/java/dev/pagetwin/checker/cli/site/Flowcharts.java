@@ -64,10 +64,8 @@ final class Flowcharts {
 
     /** The usual text on an arrow: its most important operations, and "+N" for the number of others. */
     private String operationsLabel(Arrow arrow) {
-        List<String> names = operationsToName(arrow)
-                .limit(NAMES_ON_ARROW)
-                .map(OpKind::name)
-                .toList();
+        List<String> names =
+                operationsToName(arrow).limit(NAMES_ON_ARROW).map(OpKind::name).toList();
         int more = recorded.tracesByImportance(arrow).size() - names.size();
         return String.join("<br>", names) + (more == 0 ? "" : " +" + more);
     }

@@ -49,7 +49,8 @@ final class RunJson {
             @Json.Inline @Nullable FailureJson failure) {
         static TestJson of(TestResult test) {
             // For a failure, FailureJson holds the detail instead.
-            boolean includesDetail = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
+            boolean includesDetail =
+                    test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
             return new TestJson(
                     test.name(),
                     Output.lowerCaseName(test.verdict()),

@@ -125,8 +125,9 @@ public final class Table {
 
     /** Formats the cells of a row that are in the given columns. A row takes several lines if a cell wraps. */
     private static List<String> formatRow(List<String> row, List<Column> columns) {
-        List<List<String>> wrappedCells =
-                columns.stream().map(column -> column.wrap(row.get(column.index))).toList();
+        List<List<String>> wrappedCells = columns.stream()
+                .map(column -> column.wrap(row.get(column.index)))
+                .toList();
         int height = wrappedCells.stream().mapToInt(List::size).max().orElse(0);
         List<String> lines = new ArrayList<>();
         for (int lineNumber = 0; lineNumber < height; lineNumber++) {

@@ -23,7 +23,6 @@ import org.objectweb.asm.Type;
 final class CallGuardingVisitor extends MethodVisitor {
     private static final String CALL_GUARDS_CLASS = Type.getInternalName(CallGuards.class);
 
-
     /**
      * The methods that may return an identity hash code. Such a code differs from run to run. The calls are allowed,
      * but their locations are recorded. If a failure later does not repeat, the error message lists them.

@@ -36,7 +36,8 @@ public final class FieldSnapshot {
             } catch (RuntimeException | AssertionError e) {
                 // Iterating a library's collection may call the design's code, which may throw. That must not end the
                 // run.
-                snapshot.values.put(field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
+                snapshot.values.put(
+                        field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
             }
         }
         return snapshot;

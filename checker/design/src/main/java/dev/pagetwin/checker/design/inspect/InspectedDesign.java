@@ -165,7 +165,6 @@ final class InspectedDesign implements DesignHooks, OwnProperties {
         return copier != null;
     }
 
-
     /**
      * Returns the design's state as an array of longs (words). It has three sections:
      *

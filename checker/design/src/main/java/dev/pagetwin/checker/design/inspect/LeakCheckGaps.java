@@ -20,10 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     set grows during the runs
  */
 record LeakCheckGaps(
-        Class<?> designClass,
-        @Nullable LeakRule leakRule,
-        OwnLeakCheck ownLeakCheck,
-        Set<String> fieldsWithLeftovers) {
+        Class<?> designClass, @Nullable LeakRule leakRule, OwnLeakCheck ownLeakCheck, Set<String> fieldsWithLeftovers) {
     /** The fields in which only the design's own {@code leakedTags} would notice a leak. */
     List<Field> fieldsCheckedOnlyByDesign() {
         List<Field> fields = new ArrayList<>(possiblePools());

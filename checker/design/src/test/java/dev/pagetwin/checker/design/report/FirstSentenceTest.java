@@ -100,8 +100,10 @@ class FirstSentenceTest {
         for (SeededBug bug : SeededBugs.ALL) {
             Counterexample cex = Counterexamples.load(bug.file());
             // The file's harm, that of the failing step alone, and none.
-            for (Counterexample variant :
-                    List.of(cex, cex.withImpact(Counterexample.Impact.atFailingStep(cex, bug.design())), cex.withImpact(null))) {
+            for (Counterexample variant : List.of(
+                    cex,
+                    cex.withImpact(Counterexample.Impact.atFailingStep(cex, bug.design())),
+                    cex.withImpact(null))) {
                 String sentence = FailureSentence.of(variant);
                 untruths(sentence, variant).forEach(word -> untrue.add(bug.id() + ": " + word + " in: " + sentence));
             }

@@ -103,8 +103,8 @@ class RareHistoriesTest {
         assertThat(runs(schedule(TagDesigns.Plain.class), 1, 600, Origin.MUTATED)
                         .map(PlannedRun::preset))
                 .filteredOn(preset -> !preset.features().isEmpty())
-                .anyMatch(preset ->
-                        preset.paths().equals(Preset.OPTIONAL_PATHS) && preset.disabled().isEmpty())
+                .anyMatch(preset -> preset.paths().equals(Preset.OPTIONAL_PATHS)
+                        && preset.disabled().isEmpty())
                 .anyMatch(preset -> !preset.paths().equals(Preset.OPTIONAL_PATHS));
     }
 

@@ -83,7 +83,9 @@ final class EntryPoints {
         Map<String, String> messageByName = new TreeMap<>();
         signatureByName.forEach((name, signature) -> {
             List<String> expected = PARAMETERS.get(name);
-            if (expected != null && isCalledByWrapper(name, signatureByName) && !expected.contains(parameterTypes(signature))) {
+            if (expected != null
+                    && isCalledByWrapper(name, signatureByName)
+                    && !expected.contains(parameterTypes(signature))) {
                 messageByName.put(
                         name,
                         name + " takes (" + parameterTypes(signature) + "), but pagetwin can only call it with ("

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailingRaceFinder;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.FailingRaceFinder;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Twin;

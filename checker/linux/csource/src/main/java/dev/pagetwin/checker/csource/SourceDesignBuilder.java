@@ -96,8 +96,7 @@ final class SourceDesignBuilder {
      * Compiles the unpatched files. The user's extra headers were written for the patched files, and may define names
      * that the unpatched files define too. So if the compilation fails, it is tried again without those headers.
      */
-    private static SourceDesign compileBase(
-            List<Path> files, List<Path> extraHeaders, Path tree, Path directory)
+    private static SourceDesign compileBase(List<Path> files, List<Path> extraHeaders, Path tree, Path directory)
             throws IOException, SourceException {
         try {
             return compileUnpatched(files, extraHeaders, List.of(tree), directory.resolve("before"));

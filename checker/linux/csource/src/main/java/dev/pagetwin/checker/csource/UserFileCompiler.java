@@ -169,7 +169,8 @@ final class UserFileCompiler {
     // ---- explaining errors
 
     /** The error that made an excerpt necessary, or null if all files have compiled as a whole. */
-    @Nullable SourceException wholeFileError() {
+    @Nullable
+    SourceException wholeFileError() {
         return wholeFileError;
     }
 

@@ -105,7 +105,8 @@ class HooksInCTest {
     }
 
     private static Divergence search(SourceDesign design) {
-        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.presetOrFamily("swap+contpte"), List.of());
+        RunSchedule schedule =
+                new RunSchedule(design, Compare.REFINEMENT, Presets.presetOrFamily("swap+contpte"), List.of());
         RandomSearch.FailingRun found =
                 new RandomSearch(schedule, BatchWorkers.threads(1)).run(0, Limit.ofSteps(10_000), Progress.NONE);
         return found == null ? null : found.divergence();

@@ -104,7 +104,8 @@ class TablesInCTest {
 
     /** No step of the model stores arbitrary bits, so the tests reach into the kernel for its accessors. */
     private static PageTables tablesOf(SourceDesign design) throws ReflectiveOperationException {
-        Kernel kernel = design.boot(Presets.presetOrFamily("contpte+mremap").get(0).bounds());
+        Kernel kernel =
+                design.boot(Presets.presetOrFamily("contpte+mremap").get(0).bounds());
         Field core = Kernel.class.getSuperclass().getDeclaredField("core");
         core.setAccessible(true);
         return ((Core) core.get(kernel)).mms.tables();

@@ -92,8 +92,7 @@ public enum CallMeasure {
         for (int first = 0; first <= index; first++) {
             int racingCalls = program.calls().get(first).get(Arg.RACE);
             boolean isInThisRace = racingCalls != 0 && index <= first + racingCalls;
-            word.rejectUnless(
-                    !isInThisRace, "a call outside the race, whose calls share their costs and counters");
+            word.rejectUnless(!isInThisRace, "a call outside the race, whose calls share their costs and counters");
         }
         CallType type = program.calls().get(index).type();
         if (this == FAULTS) {

@@ -91,7 +91,8 @@ public record OutcomeTable<C extends Column>(
     public List<Program> firstProgramOfEachOutcome() {
         Map<RunOutcome, Program> first = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
-            Map<RunOutcome, CaseRuns.Tally> runsByOutcome = tested.runsOf(testCase).tallies();
+            Map<RunOutcome, CaseRuns.Tally> runsByOutcome =
+                    tested.runsOf(testCase).tallies();
             runsByOutcome.forEach((outcome, runs) -> first.putIfAbsent(outcome, runs.program()));
         }
         return List.copyOf(first.values());

@@ -72,7 +72,8 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
     /** What {@link #select} has learnt about one family. */
     private static final class Family {
         /** The first reason found why one of its cases cannot run, or null if there is none. */
-        @Nullable String firstObstacle;
+        @Nullable
+        String firstObstacle;
 
         boolean cannotRunAsWritten;
         boolean hasRunnableCase;
@@ -140,9 +141,8 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         List<String> messages = new ArrayList<>();
         if (runnable.size() < allCases.size()) {
             Set<String> calls = namesOfCallsThatCannotRun(allCases, runnable);
-            messages.add(
-                    "any left out " + Phrases.count(allCases.size() - runnable.size(), "case") + " that cannot run here"
-                            + (calls.isEmpty() ? "" : ": " + String.join(", ", calls)));
+            messages.add("any left out " + Phrases.count(allCases.size() - runnable.size(), "case")
+                    + " that cannot run here" + (calls.isEmpty() ? "" : ": " + String.join(", ", calls)));
         }
         messages.add("any left out what does not apply at its line: "
                 + typesNeverInserted(allCases).stream().map(CallType::text).collect(Collectors.joining(", ")));

@@ -70,7 +70,11 @@ public final class CexParser {
      * @param impact the harm, and the steps after the failing step that lead to it; null without a {@code harm} field
      * @param why the cause, or empty
      */
-    private record Footer(int failingStep, List<Difference> differences, @Nullable Impact impact, String why) {}
+    private record Footer(
+            int failingStep,
+            List<Difference> differences,
+            @Nullable Impact impact,
+            String why) {}
 
     private CexParser(LineCursor lines) {
         this.lines = lines;

@@ -60,7 +60,9 @@ public final class ReplayCost {
         return messageIfOverLimit(costOfRun, "comparisons in its replay", MAX_REPLAY_COST, cex);
     }
 
-    /** How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK_COST}, up to the default budget. */
+    /**
+     * How many trial runs the shrinker may make: as many as fit in {@link #MAX_SHRINK_COST}, up to the default budget.
+     */
     public static ShrinkBudget shrinkBudget(Bounds bounds, int steps) {
         long costOfTrial = costOfStep(bounds) * Math.max(1, steps);
         long trials = Math.min(ShrinkBudget.DEFAULT.trials(), MAX_SHRINK_COST / costOfTrial);

@@ -172,7 +172,11 @@ final class ExhaustiveRunner {
         }
         // The failing steps are already a shortest run. They are only simplified and described.
         return ExhaustiveTraceSimplifier.toCounterexample(
-                design, last.compareForReplay(), check.wantedBug(), last.settings().preset(), failing);
+                design,
+                last.compareForReplay(),
+                check.wantedBug(),
+                last.settings().preset(),
+                failing);
     }
 
     /** The results that decide the verdict. Writes the counterexample, if there is one. */

@@ -38,7 +38,8 @@ public final class LastFailure {
             return null;
         }
         // The steps may now show another bug, which needs only some of them.
-        Preset preset = new Preset(last.preset(), "counterexample bounds", failed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
+        Preset preset =
+                new Preset(last.preset(), "counterexample bounds", failed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
         RandomSearch.FailingRun found = new RandomSearch.FailingRun(preset, failed.ops(), divergence);
         Counterexample shrunk = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrink(design, failed.compare(), found)

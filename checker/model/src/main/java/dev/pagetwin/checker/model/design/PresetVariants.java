@@ -75,7 +75,12 @@ public final class PresetVariants {
         Bounds wider =
                 bounds.withOffsets(shmemFilePages).withPages(frames).withSizes(processes, virtualPages, swapSlots);
         // Enable all optional groups of operations, and disable no single operation.
-        return new Preset(preset.name(), preset.description(), wider, /* paths= */ Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        return new Preset(
+                preset.name(),
+                preset.description(),
+                wider,
+                /* paths= */ Preset.OPTIONAL_PATHS,
+                /* disabled= */ Set.of());
     }
 
     /**

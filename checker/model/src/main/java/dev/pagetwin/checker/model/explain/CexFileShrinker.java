@@ -58,8 +58,8 @@ public final class CexFileShrinker {
         }
         // The old steps no longer lead to any harm, so search for new steps. The search needs a preset (a machine with
         // a set of operations). The empty set disables no operation.
-        Preset withAllOperations =
-                new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
+        Preset withAllOperations = new Preset(
+                changed.preset(), "counterexample bounds", changed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
         return HarmSearch.withHarm(
                 changed,
                 design,

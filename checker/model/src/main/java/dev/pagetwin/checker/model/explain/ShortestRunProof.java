@@ -95,7 +95,8 @@ public final class ShortestRunProof {
             }
         }
         Set<String> disabledOperations = Set.of();
-        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, disabledOperations);
+        return new Preset(
+                cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, disabledOperations);
     }
 
     /**

@@ -34,7 +34,9 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
      * @param wantedFailure the failure that the caller was looking for, which ended the batch; or null
      */
     public record BatchResult(
-            BatchTotals totals, List<RandomSearch.FailingRun> unwantedFailures, RandomSearch.@Nullable FailingRun wantedFailure) {}
+            BatchTotals totals,
+            List<RandomSearch.FailingRun> unwantedFailures,
+            RandomSearch.@Nullable FailingRun wantedFailure) {}
 
     /** The run with this index in the batch. */
     PlannedRun planRun(RunSchedule schedule, int index) {
@@ -63,7 +65,11 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
             planned.design().runEnded(/* passed= */ failure == null);
             twin.reportCoverage();
             long nanos = System.nanoTime() - startNanos;
-            rows.add(new PresetRow(planned.preset().name(), /* runs= */ 1, /* steps= */ run.ops().size(), nanos));
+            rows.add(new PresetRow(
+                    planned.preset().name(),
+                    /* runs= */ 1,
+                    /* steps= */ run.ops().size(),
+                    nanos));
             if (failure != null && wanted.test(failure)) {
                 found = failure;
             } else if (failure != null) {

@@ -62,7 +62,8 @@ public record ExploreReport(
     /** The reason for the verdict. */
     public String conclusion() {
         if (verdict() == Verdict.PASS) {
-            long states = searches.stream().mapToLong(ExploreReport::statesVisited).sum();
+            long states =
+                    searches.stream().mapToLong(ExploreReport::statesVisited).sum();
             return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(searches.size(), "preset")
                     + ", no divergence, deadlock or leak";
         }
@@ -87,7 +88,8 @@ public record ExploreReport(
         if (counterexample == null) {
             return testResultsWith(searches);
         }
-        return testResultsWith(searches.stream().filter(search -> !isFailure(search)).toList());
+        return testResultsWith(
+                searches.stream().filter(search -> !isFailure(search)).toList());
     }
 
     /** One result for each of the given searches, and one for each gap that concerns no single preset. */

@@ -25,6 +25,7 @@ public final class ExploreTable {
 
     /** The names of these presets. */
     private final Set<String> explored = new HashSet<>();
+
     private final boolean requiresEveryOperation;
 
     /** @param requiresEveryOperation whether a search is inconclusive if an enabled operation never runs */
@@ -59,7 +60,8 @@ public final class ExploreTable {
             String verdict = ModelVerdicts.judge(new Gaps(name, "interrupted")).text();
             text.append(notExplored(name, verdict));
         }
-        boolean exploredAllPairs = Presets.presetOrFamily("pairs").stream().allMatch(pair -> explored.contains(pair.name()));
+        boolean exploredAllPairs =
+                Presets.presetOrFamily("pairs").stream().allMatch(pair -> explored.contains(pair.name()));
         if (exploredAllPairs) {
             for (List<String> pair : Features.incompatiblePairs()) {
                 text.append(notExplored(String.join("+", pair), "SKIP: " + Features.conflict(pair)));

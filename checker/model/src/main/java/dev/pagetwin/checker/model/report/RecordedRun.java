@@ -153,7 +153,8 @@ public record RecordedRun(
             impl = spec;
         }
         ImplOnlyState implOnly = captureImplOnlyState(traced, specMachine);
-        return new StepSnapshot(step, spec, impl, implOnly, twin.implementation().events());
+        return new StepSnapshot(
+                step, spec, impl, implOnly, twin.implementation().events());
     }
 
     private static ImplOnlyState captureImplOnlyState(TracedTwin traced, Machine specMachine) {

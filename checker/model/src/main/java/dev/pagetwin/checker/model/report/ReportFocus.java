@@ -128,7 +128,8 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
         List<Set<String>> symbolsByStep = new ArrayList<>();
         for (Op op : ops) {
             Set<String> symbols = symbolsOf(op);
-            TracedStep calls = replay == null ? TracedStep.EMPTY : replay.stepImplementationOnly(op, CallTracer.Level.CALLS);
+            TracedStep calls =
+                    replay == null ? TracedStep.EMPTY : replay.stepImplementationOnly(op, CallTracer.Level.CALLS);
             for (TracedCall hook : calls.hooks()) {
                 symbols.addAll(hook.operands().symbols());
                 hook.services()

@@ -216,7 +216,8 @@ public final class StepsText {
         NumberedSteps(Counterexample cex) {
             this.cex = cex;
             allSteps = cex.allSteps();
-            firstIndexOfCall = StepGroups.groupByCall(cex.bounds(), cex.allOps()).firstSteps();
+            firstIndexOfCall =
+                    StepGroups.groupByCall(cex.bounds(), cex.allOps()).firstSteps();
             failingNumber = cex.steps().size();
         }
 

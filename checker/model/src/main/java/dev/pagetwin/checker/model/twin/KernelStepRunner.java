@@ -33,6 +33,7 @@ final class KernelStepRunner {
 
     /** What the design's author has added to the checks. Only the check of the design's own locks is used here. */
     private final OwnProperties ownProperties;
+
     private final BulkCalls bulkCalls;
 
     /** Whether the other CPU of the last {@link PteRace} acted during the step, and not only after it. */

@@ -232,8 +232,7 @@ public final class StepChecker {
         JudgedStep judged = judgeFinishedStep(op, before, impl.run(op), number);
 
         if (judged.divergence() == null && beforeRejection != null && !beforeRejection.equals(kernel.snapshot())) {
-            changes.add(
-                    new Difference("internal state", /* spec= */ "as before the rejection", /* impl= */ "changed"));
+            changes.add(new Difference("internal state", /* spec= */ "as before the rejection", /* impl= */ "changed"));
         }
         return changes.isEmpty() ? judged : judged.withDifferences(changes, number);
     }

@@ -46,8 +46,8 @@ class FailureTextTest {
             block p2, which holds no tag | tag storage leaks: block p2, which holds no tag
             """)
     void aLeakKeepsTheDesignsOwnWords(String leaked, String sentence) throws Exception {
-        Counterexample.Impact impact =
-                new Counterexample.Impact(List.of(), HarmReader.read("NoLeakedTagStorage", "saved tags leak: " + leaked));
+        Counterexample.Impact impact = new Counterexample.Impact(
+                List.of(), HarmReader.read("NoLeakedTagStorage", "saved tags leak: " + leaked));
 
         assertThat(FailureSentence.of(committed("adi-zap-leaks-tags").withImpact(impact)))
                 .isEqualTo(sentence);

@@ -39,6 +39,7 @@ public final class CompressedTagStore implements SavedTagStore {
 
     /** The slab for raw tags. Its size class is {@code classSlabs.length}. */
     private final Slab raw;
+
     private final SlotIndex index = new SlotIndex();
 
     /** The number of encodings that are stored inline. */

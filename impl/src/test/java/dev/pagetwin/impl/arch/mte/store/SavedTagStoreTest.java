@@ -94,7 +94,9 @@ class SavedTagStoreTest {
             tagStore.clear();
             assertThat(tagStore.size()).isZero();
             assertThat(tagStore.allocated()).isZero();
-            assertThat(tagStore.getEvenFromFile(0, out)).as("the store has the tags").isFalse();
+            assertThat(tagStore.getEvenFromFile(0, out))
+                    .as("the store has the tags")
+                    .isFalse();
         }
     }
 

@@ -104,7 +104,9 @@ class SpillingTagStoreTest {
         assertThat(inMemory(tagStore)).containsExactly(1);
         assertThat(tagStore.endPrefetches(key -> false)).isZero();
         assertThat(inMemory(tagStore)).isEmpty();
-        assertThat(tagStore.getEvenFromFile(1, out)).as("the store has the tags").isTrue();
+        assertThat(tagStore.getEvenFromFile(1, out))
+                .as("the store has the tags")
+                .isTrue();
         assertThat(out).isEqualTo(tags(1));
     }
 
@@ -138,7 +140,9 @@ class SpillingTagStoreTest {
             save(tagStore, 1, 2);
             tagStore.prefetch(1);
             assertThat(tagStore.put(1, tags(77))).as("the save succeeds").isTrue();
-            assertThat(tagStore.getEvenFromFile(1, out)).as("the store has the tags").isTrue();
+            assertThat(tagStore.getEvenFromFile(1, out))
+                    .as("the store has the tags")
+                    .isTrue();
             assertThat(out).isEqualTo(tags(77));
             assertThat(tagStore.endPrefetches(key -> true)).isZero();
         }
@@ -155,13 +159,19 @@ class SpillingTagStoreTest {
             assertThat(tagStore.put(1, tags(9))).as("over an old one").isFalse();
             assertThat(tagStore.size()).isEqualTo(3);
             for (int key = 1; key <= 3; key++) {
-                assertThat(tagStore.getEvenFromFile(key, out)).as("the store has the tags").isTrue();
+                assertThat(tagStore.getEvenFromFile(key, out))
+                        .as("the store has the tags")
+                        .isTrue();
                 assertThat(out).isEqualTo(tags(key));
             }
-            assertThat(tagStore.getEvenFromFile(4, out)).as("the store has the tags").isFalse();
+            assertThat(tagStore.getEvenFromFile(4, out))
+                    .as("the store has the tags")
+                    .isFalse();
             file.full = false;
             save(tagStore, 4);
-            assertThat(tagStore.getEvenFromFile(4, out)).as("the store has the tags").isTrue();
+            assertThat(tagStore.getEvenFromFile(4, out))
+                    .as("the store has the tags")
+                    .isTrue();
         }
     }
 

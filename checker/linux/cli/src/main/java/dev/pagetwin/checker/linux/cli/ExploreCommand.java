@@ -140,8 +140,8 @@ final class ExploreCommand extends TargetCommand {
     /** Compiles the C files into a "design", an implementation that runs on the model, and explores that design. */
     private RunResult compileAndExplore(int workers, int maxSteps, RunContext context) {
         SourceDesign design = target.sources().compileDesign();
-        ExhaustiveCheck check = searchOptions.newCheck(
-                design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
+        ExhaustiveCheck check =
+                searchOptions.newCheck(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
         NewFailureWriter failureWriter = new NewFailureWriter(design, context);
         RunResult result = check.run(
                 new Explorer(Options.defaults().withWorkers(workers)),
@@ -168,7 +168,9 @@ final class ExploreCommand extends TargetCommand {
                     try (@Nullable SearchCluster cluster = engine.connect()) {
                         KernelSearchChoice choice =
                                 KernelSearchChoice.ofExploration(verbose, checkpointDirectory, cluster);
-                        return target.kernelOpener(this, context).prepare(choice).explore(request, context);
+                        return target.kernelOpener(this, context)
+                                .prepare(choice)
+                                .explore(request, context);
                     }
                 });
     }

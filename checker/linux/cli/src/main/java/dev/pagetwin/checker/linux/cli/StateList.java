@@ -33,8 +33,9 @@ import java.util.Map;
  * that folio is called a <em>start state</em>. A start state is written as a list of <em>values</em>. For example,
  * {@code backing=shared,folio=pmd} has two values, and means a PMD-sized folio of shared memory.
  *
- * <p>If the user names no kernel, {@link #describeValues} explains each value. Otherwise {@link #countValuesOnKernel} sets up start
- * states on that kernel, and shows which values really arise. For example, the kernel may refuse a request for a THP.
+ * <p>If the user names no kernel, {@link #describeValues} explains each value. Otherwise {@link #countValuesOnKernel}
+ * sets up start states on that kernel, and shows which values really arise. For example, the kernel may refuse a
+ * request for a THP.
  */
 final class StateList {
     /** The counts of one value, which make a row of the table. */

@@ -89,7 +89,8 @@ class LitmusVerdictTest {
                 new LitmusDesigns(List.of(judged), frontEnds.context(Progress.NONE, Stop.NEVER))
                         .run(List.of(test))
                         .verdict());
-        verdicts.put("live page", failsIf(LivePage.showsFailure(WholeCalls.openFile(file, design, Compare.REFINEMENT))));
+        verdicts.put(
+                "live page", failsIf(LivePage.showsFailure(WholeCalls.openFile(file, design, Compare.REFINEMENT))));
         verdicts.put("LitmusContract", ofJunit(contract(name)::litmusTestsPass));
         assertAll(verdicts, expected);
     }

@@ -237,6 +237,7 @@ class SourceRunnerTest {
         assertThat(new AffectedFilesCheck(null).affectedFiles(temp, series)).isEmpty();
         Output.write(temp.resolve(KernelSource.CONTPTE.path()), "");
         Output.write(temp.resolve(KernelSource.ADI.path()), "");
-        assertThat(new AffectedFilesCheck(null).affectedFiles(temp, series)).containsExactly(KernelSource.CONTPTE.path());
+        assertThat(new AffectedFilesCheck(null).affectedFiles(temp, series))
+                .containsExactly(KernelSource.CONTPTE.path());
     }
 }

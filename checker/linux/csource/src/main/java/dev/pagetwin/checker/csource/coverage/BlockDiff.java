@@ -59,7 +59,8 @@ final class BlockDiff {
             if (isChanged(function)) {
                 List<BasicBlock> blocks = BlockSplitter.split(function);
                 for (int i = 0; i < blocks.size(); i++) {
-                    boolean existedBefore = unmatchedOldBlocks.remove(blocks.get(i).tokens());
+                    boolean existedBefore =
+                            unmatchedOldBlocks.remove(blocks.get(i).tokens());
                     changed.set(i, !existedBefore && !blocks.get(i).runsOnlyWithWarnOrBug());
                 }
                 changed.or(blocksBeforeDeletions(function.name(), blocks));
@@ -76,7 +77,8 @@ final class BlockDiff {
      */
     private BitSet blocksBeforeDeletions(String functionName, List<BasicBlock> newBlocks) {
         BitSet found = new BitSet();
-        List<List<String>> newTokens = newBlocks.stream().map(BasicBlock::tokens).toList();
+        List<List<String>> newTokens =
+                newBlocks.stream().map(BasicBlock::tokens).toList();
         for (SourceFunction oldFunction : oldFunctions) {
             if (!oldFunction.name().equals(functionName)) {
                 continue;

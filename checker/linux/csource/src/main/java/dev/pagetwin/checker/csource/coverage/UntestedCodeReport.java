@@ -149,7 +149,9 @@ public final class UntestedCodeReport {
 
     /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
     private Stream<String> inertCalls() {
-        return InertCalls.findAmong(executed.tokensThatRan()).stream().distinct().sorted();
+        return InertCalls.findAmong(executed.tokensThatRan()).stream()
+                .distinct()
+                .sorted();
     }
 
     /** The functions with their places, such as {@code mte_save_tags (mteswap.c:24)}. */

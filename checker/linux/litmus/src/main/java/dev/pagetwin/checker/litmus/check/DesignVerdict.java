@@ -81,8 +81,8 @@ public record DesignVerdict(DesignColumn column) {
                     "the design fails in " + failedCases + " of "
                             + Phrases.count(test.cases().size(), "case")));
         }
-        return LitmusVerdicts.judge(
-                new Outcomes(column.table(), unmetClaims, column.countRunsInTable(), column.isInterrupted(), modelLimits()));
+        return LitmusVerdicts.judge(new Outcomes(
+                column.table(), unmetClaims, column.countRunsInTable(), column.isInterrupted(), modelLimits()));
     }
 
     /** Collects the reasons why the model's answer may be incomplete: runs that were not made, and unknown facts. */

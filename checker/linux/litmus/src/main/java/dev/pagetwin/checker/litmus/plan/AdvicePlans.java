@@ -78,9 +78,7 @@ final class AdvicePlans {
 
     /** {@code MADV_COLD}. */
     static Plan cold(PageRange range) {
-        return sequence(
-                splitFoliosPartlyInRange(range),
-                range.forEachPage(va -> clearAccessFlag(range.mm(), va)));
+        return sequence(splitFoliosPartlyInRange(range), range.forEachPage(va -> clearAccessFlag(range.mm(), va)));
     }
 
     private static Plan clearAccessFlag(MmId mm, Va va) {

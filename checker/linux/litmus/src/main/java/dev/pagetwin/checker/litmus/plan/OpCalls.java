@@ -90,7 +90,8 @@ public final class OpCalls {
         } else if (op instanceof LazyFree.Mark o) {
             return callOn(CallType.FREE, o.mm(), o.va(), /* len= */ 1);
         } else if (op instanceof Fork o) {
-            return callOfProcess(CallType.FORK, o.mm()).with(Arg.CHILD, o.child().index());
+            return callOfProcess(CallType.FORK, o.mm())
+                    .with(Arg.CHILD, o.child().index());
         } else if (op instanceof Exit o) {
             return callOfProcess(CallType.EXIT, o.mm());
         }

@@ -81,7 +81,8 @@ final class CallCounters {
     void count(Op op, Machine before, Machine after) {
         // If no swap entry is left, Writeback frees the slot and writes nothing. That does not count.
         if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
-            String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZERO_FILLED_PAGES_SWAPPED : PAGES_WRITTEN;
+            String counter =
+                    ReclaimPlans.isZeroFilled(before, write.page()) ? ZERO_FILLED_PAGES_SWAPPED : PAGES_WRITTEN;
             countFolio(counter, before, write.page());
         } else if (op instanceof Migrate.Move move) {
             countFolio(PAGES_MIGRATED, before, move.page());

@@ -194,7 +194,8 @@ final class Mappings {
         }
         Memory withSourceGone = memory.withEachPageChanged(call.range(), page -> leftBehindByMove(page, call));
         // The moved pages lose their userfaultfd registration.
-        return withSourceGone.withPages(call.destination(), i -> resultPage.apply(i).unregistered());
+        return withSourceGone.withPages(
+                call.destination(), i -> resultPage.apply(i).unregistered());
     }
 
     /** The source of a move is unmapped. With {@code MREMAP_DONTUNMAP} it stays mapped, but is emptied and unlocked. */

@@ -41,7 +41,8 @@ final class Pins {
     }
 
     private static Memory write(Memory memory, Call call, UnaryOperator<Content> change) {
-        return Writes.afterWrite(memory, call.range(), memory.firstPageOf(call.range()).valuesAfterPossibleReclaim(), change);
+        return Writes.afterWrite(
+                memory, call.range(), memory.firstPageOf(call.range()).valuesAfterPossibleReclaim(), change);
     }
 
     private static Memory unpin(Memory memory, Call call) {

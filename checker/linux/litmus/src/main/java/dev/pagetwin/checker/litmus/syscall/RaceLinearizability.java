@@ -64,7 +64,8 @@ final class RaceLinearizability {
 
     /** Whether two calls give the same address, or the same file offset. */
     private static boolean nameSamePage(Call first, Call other) {
-        boolean bothByAddressOrNeither = first.type().takes(Arg.VA) == other.type().takes(Arg.VA);
+        boolean bothByAddressOrNeither =
+                first.type().takes(Arg.VA) == other.type().takes(Arg.VA);
         return bothByAddressOrNeither && first.va() == other.va() && first.get(Arg.OFF) == other.get(Arg.OFF);
     }
 

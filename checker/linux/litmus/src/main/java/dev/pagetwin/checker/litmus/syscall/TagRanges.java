@@ -91,7 +91,10 @@ final class TagRanges {
     private static Memory withTagsWritten(Memory memory, Range pageRange, Call stg, int i) {
         Call toEnd = stg.with(Arg.GRANULES, Content.GRANULES - stg.get(Arg.GRANULE));
         return Writes.afterWrite(
-                memory, pageRange, memory.firstPageOf(pageRange).valuesAfterPossibleReclaim(), Writes.contentChange(toEnd, i));
+                memory,
+                pageRange,
+                memory.firstPageOf(pageRange).valuesAfterPossibleReclaim(),
+                Writes.contentChange(toEnd, i));
     }
 
     /**

@@ -27,8 +27,7 @@ public record OpenClaim(UnmetClaim unmet) implements LitmusEvidence {
         }
         Claim claim = unmet.claim();
         String signature = claim.text() + " in " + unmet.test().fileName();
-        TestResult.Location location =
-                new TestResult.Location(unmet.test().name(), claim.line(), "Claim", List.of());
+        TestResult.Location location = new TestResult.Location(unmet.test().name(), claim.line(), "Claim", List.of());
         return result.withSignature(signature).withLocation(location);
     }
 }

@@ -117,9 +117,8 @@ public final class BreachReport {
     /** Returns the one-line message of the failure. */
     private String message() {
         Descriptor oldEntry = breach.store().was();
-        String staleClause = pointsToTable(oldEntry)
-                ? "a walk cache may hold the old table"
-                : "a TLB may hold the old translation";
+        String staleClause =
+                pointsToTable(oldEntry) ? "a walk cache may hold the old table" : "a TLB may hold the old translation";
         return switch (breach.rule()) {
             case BREAK_BEFORE_MAKE ->
                 "a new translation is made while " + staleClause + ", on a CPU with BBM level "

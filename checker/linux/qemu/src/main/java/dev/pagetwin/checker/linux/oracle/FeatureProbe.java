@@ -69,14 +69,16 @@ public final class FeatureProbe {
         return runner.withoutAccounting(() -> {
             // In here, the runner's cost and coverage start from zero.
             Capabilities features = probeAll(runner);
-            return new Probed(features, runner.cost(), (BitSet) runner.coverage().clone());
+            return new Probed(
+                    features, runner.cost(), (BitSet) runner.coverage().clone());
         });
     }
 
     private static Capabilities probeAll(Runner runner) {
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").allText().strip();
-        boolean countsSlabsExactly = vm.read(LeakCounter.RED_ZONE_FILE).allText().startsWith("1");
+        boolean countsSlabsExactly =
+                vm.read(LeakCounter.RED_ZONE_FILE).allText().startsWith("1");
         int pageSize = vm.pageSize();
         Map<Feature, Reason> missing = new TreeMap<>();
         for (Feature feature : CallTable.features()) {

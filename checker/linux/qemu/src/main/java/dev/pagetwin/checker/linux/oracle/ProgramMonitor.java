@@ -165,6 +165,8 @@ public final class ProgramMonitor {
     }
 
     private boolean hasPoisonedPages() {
-        return POISONED_PAGES.matcher(runner.vm().read("/proc/meminfo").allText()).find();
+        return POISONED_PAGES
+                .matcher(runner.vm().read("/proc/meminfo").allText())
+                .find();
     }
 }

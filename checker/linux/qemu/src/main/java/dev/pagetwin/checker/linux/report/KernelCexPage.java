@@ -133,7 +133,9 @@ public final class KernelCexPage {
         values.put("hasEvents", !events.isEmpty());
         values.put("events", events);
         values.put("hasStack", !failure.detailWithRaceStacks().isEmpty());
-        values.put("stack", failure.detailWithRaceStacks().replace('\t', ' ').lines().toList());
+        values.put(
+                "stack",
+                failure.detailWithRaceStacks().replace('\t', ' ').lines().toList());
         List<LegendEntry> legend = new ArrayList<>();
         KernelCexText.legend(program).forEach((term, meaning) -> legend.add(new LegendEntry(term, meaning)));
         values.put("legend", legend);
@@ -145,8 +147,7 @@ public final class KernelCexPage {
     private static void putColumnsAndFootnotes(Map<String, Object> values, StateTable table, Program program) {
         values.put("hasPages", !table.rowsByLastCall().isEmpty());
         values.put("hasBase", table.hasBase() && !table.rowsByLastCall().isEmpty());
-        values.put(
-                "dependsOnTiming", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
+        values.put("dependsOnTiming", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
         values.put(
                 "columns",
                 Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());

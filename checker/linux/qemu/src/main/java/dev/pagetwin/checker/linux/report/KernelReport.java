@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #writeFileAndSummarise} writes the complete form to a file, and gives the terminal the brief form;
- *   <li>{@link #resultWithCompleteNotes} and {@link #resultWithBriefNotes} write no file. The terminal gets the notes of the
- *       complete or of the brief form.
+ *   <li>{@link #resultWithCompleteNotes} and {@link #resultWithBriefNotes} write no file. The terminal gets the notes
+ *       of the complete or of the brief form.
  * </ul>
  *
  * <p>The <em>base</em> is the kernel without the patch series. A <em>behaviour change</em> is a difference from the
@@ -130,8 +130,8 @@ public record KernelReport(
     }
 
     /**
-     * Returns the result for the command {@code linux run}. It is like {@link #resultWithCompleteNotes}, but without the
-     * description of the search, and without notes of relevance {@link Relevance#DETAIL}.
+     * Returns the result for the command {@code linux run}. It is like {@link #resultWithCompleteNotes}, but without
+     * the description of the search, and without notes of relevance {@link Relevance#DETAIL}.
      */
     public RunResult resultWithBriefNotes() {
         List<Note> briefNotes = notes.stream().filter(Note::isInBriefForm).toList();

@@ -101,7 +101,8 @@ public final class KernelSummary {
             listed = Stream.concat(listed.stream(), found.stream()).toList();
         }
 
-        @Nullable List<TestResult> listIfShown() {
+        @Nullable
+        List<TestResult> listIfShown() {
             return isListShown ? listed : null;
         }
     }

@@ -66,8 +66,7 @@ public record LitmusReport(
         if (base != null) {
             base.describeUnreportedValues().forEach(text -> lines.add("on the base, " + text));
             // A result is indirect if it did not come from one ordinary system call. The table does not show that.
-            lines.addAll(
-                    base.results().detourNotesThatDifferFrom(table.tested().results()));
+            lines.addAll(base.results().detourNotesThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.countUncomparedCases() > 0) {
             base.results().describeRunsWithoutOutcome().forEach(text -> lines.add("on the base, " + text));

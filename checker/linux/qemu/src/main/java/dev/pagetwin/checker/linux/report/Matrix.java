@@ -89,7 +89,9 @@ public final class Matrix {
 
     private void addTransition(Transition transition) {
         pagesByState.put(transition.after(), transition.pages());
-        transitionsByState.computeIfAbsent(transition.from(), state -> new ArrayList<>()).add(transition);
+        transitionsByState
+                .computeIfAbsent(transition.from(), state -> new ArrayList<>())
+                .add(transition);
     }
 
     /** Groups the rows of all states into tables, sorted by their names. */
@@ -121,8 +123,7 @@ public final class Matrix {
                 .distinct()
                 .toList();
         String programText = String.join("\n", programLines);
-        return new StateJson(
-                state.start().toString(), programText, callsAfterStart, pageTexts, encode(transitions));
+        return new StateJson(state.start().toString(), programText, callsAfterStart, pageTexts, encode(transitions));
     }
 
     /**

@@ -191,7 +191,12 @@ public record ProgramReport(String name, ProgramJudgement judgement) {
     }
 
     private List<String> kernelLogLines() {
-        return judgement.onTested().log().lines().map(line -> "  kernel: " + line).toList();
+        return judgement
+                .onTested()
+                .log()
+                .lines()
+                .map(line -> "  kernel: " + line)
+                .toList();
     }
 
     /** Whether one of the problems may be a security bug, so that the output must stay private. */

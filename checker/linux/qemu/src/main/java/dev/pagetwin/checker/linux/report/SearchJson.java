@@ -30,7 +30,10 @@ record SearchJson(
         long compared,
         @Json.OmitNull @Nullable List<ChangeJson> behaviourChanges) {
     static SearchJson of(
-            List<StrategyTotals> rows, List<Transition> transitions, long stateCount, @Nullable List<ReportedChange> changes) {
+            List<StrategyTotals> rows,
+            List<Transition> transitions,
+            long stateCount,
+            @Nullable List<ReportedChange> changes) {
         return new SearchJson(
                 rows.stream().map(StrategyJson::of).toList(),
                 stateCount,

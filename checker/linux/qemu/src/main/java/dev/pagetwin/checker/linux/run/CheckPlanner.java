@@ -86,8 +86,8 @@ record CheckPlanner(
 
     private void discardEarlySearch(Search early, long steps) {
         early.engine().close();
-        String note = "with the base's index, after " + Phrases.count(steps, "step")
-                + " without it, which are not counted";
+        String note =
+                "with the base's index, after " + Phrases.count(steps, "step") + " without it, which are not counted";
         run.summary().detailNote(Topic.SEARCHED, note);
     }
 

@@ -24,9 +24,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A user's C program or a kernel selftest that is compiled and ready to run. {@link #runAndReport} boots guests that have the
- * program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the kernel
- * without the patch), and turns the problems that it finds into test results.
+ * A user's C program or a kernel selftest that is compiled and ready to run. {@link #runAndReport} boots guests that
+ * have the program in their initramfs, lets {@link ProgramJudgement} run it on the tested kernel and on the base (the
+ * kernel without the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
  * @param isSelftestOfBase whether the program is a selftest that the base has too. This affects how its failures are
@@ -95,7 +95,8 @@ public record CompiledProgram(String name, byte[] archive, boolean isSelftestOfB
         int wholeSteps = archive.length / (MEGABYTES_STEP * BYTES_PER_MEGABYTE);
         int archiveMegabytes = wholeSteps * MEGABYTES_STEP;
         String pool = vm.parameters().contains("hugepages=") ? "" : HUGETLB_POOL;
-        return vm.withInitramfsAndExtraRam(initramfs, EXTRA_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
+        return vm.withInitramfsAndExtraRam(initramfs, EXTRA_MEGABYTES + archiveMegabytes)
+                .withParameters(pool + vm.parameters());
     }
 
     /**

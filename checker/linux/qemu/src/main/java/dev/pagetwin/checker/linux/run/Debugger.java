@@ -127,7 +127,8 @@ public final class Debugger {
         }
         gdb.requireCallExists(programs.get(programs.size() - 1).calls().size());
         Recorder recorder = recorder();
-        int defaultCall = failure == null ? FIRST_CALL : recorder.record(programs).callOf(failure);
+        int defaultCall =
+                failure == null ? FIRST_CALL : recorder.record(programs).callOf(failure);
         int call = Objects.requireNonNullElse(gdb.stopBeforeCall(), defaultCall);
         List<String> commands = gdbCommands(gdb, recorder.functionsRunBy(programs));
         run.context().progress().at("booting for gdb", /* steps= */ 0, /* max= */ 0);

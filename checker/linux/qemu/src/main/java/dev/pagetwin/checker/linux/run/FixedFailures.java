@@ -63,8 +63,7 @@ record FixedFailures(KernelRun run) {
                 run.knownSignatures(),
                 run.context().stop());
         Judgement judgement = reversed.judge(baseFailure, /* shrink= */ true);
-        if (judgement instanceof Judgement.New fixed
-                && FixCheck.isFixed(fixed.finding(), run.runner(), unpatched)) {
+        if (judgement instanceof Judgement.New fixed && FixCheck.isFixed(fixed.finding(), run.runner(), unpatched)) {
             return fixed.finding();
         }
         return null;

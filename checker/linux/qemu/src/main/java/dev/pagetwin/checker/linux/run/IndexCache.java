@@ -52,8 +52,7 @@ record IndexCache(KernelRun run) {
         Capabilities features = tree.baseFeatures().apply(run.features());
         // A Campaign describes the kernels of a search. This search tests the base alone, with no patch.
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), /* base= */ null, features, Patch.NONE);
-        Store cache =
-                new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::noteFileError);
+        Store cache = new Store(tree.kernels().baseOrPatched().directory(), baseCampaign, run.summary()::noteFileError);
         // The index depends on its budget and on the counterexamples, so they are part of its name.
         String name = "index-"
                 + Digest.of(

@@ -114,11 +114,7 @@ record LitmusReporter(
     /** The result of a test whose runs have met no new bug. */
     private TestResult verdictByOutcomes(List<TestResult> unmetClaims) {
         return LitmusVerdicts.judge(new Outcomes(
-                table,
-                unmetClaims,
-                table.tested().results().runs(),
-                triage.hasEndedEarly(),
-                ModelLimits.NONE));
+                table, unmetClaims, table.tested().results().runs(), triage.hasEndedEarly(), ModelLimits.NONE));
     }
 
     /** The failed result of a test in which a run has met a new bug. */

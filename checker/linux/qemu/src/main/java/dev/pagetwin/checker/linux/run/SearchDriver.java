@@ -174,8 +174,8 @@ final class SearchDriver implements Scheduler.Listener {
     @Override
     public void progress(long spent, long budget) {
         Duration time = context.budget().time();
-        String activity =
-                "searching, " + Phrases.count(spent, "step") + (triage.hasBugThatFailsRun() ? ", a failure is saved" : "");
+        String activity = "searching, " + Phrases.count(spent, "step")
+                + (triage.hasBugThatFailsRun() ? ", a failure is saved" : "");
         if (time == null) {
             context.progress().at(activity, spent, budget);
         } else {

@@ -21,8 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link SearchDriver} and {@link LitmusRun} use it as follows:
  *
  * <ol>
- *   <li>They pass failures to {@link #judgeFailures} as they find them. Each failure is saved to a temporary file at once.
- *       Then the <em>judge</em> ({@link KernelRun#judge}) repeats the failure, shrinks its program, and tries the
+ *   <li>They pass failures to {@link #judgeFailures} as they find them. Each failure is saved to a temporary file at
+ *       once. Then the <em>judge</em> ({@link KernelRun#judge}) repeats the failure, shrinks its program, and tries the
  *       program on the <em>base</em>, which is the kernel without the patch.
  *   <li>They call {@link #report}, which adds the bugs to the run's summary.
  * </ol>

@@ -122,14 +122,14 @@ public record UserTests(
         Debugger debugger = new Debugger(run, DebugRequest.NONE, treeContext == null ? null : treeContext.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().shouldStop(); i++) {
             int testsLeft = litmus.size() - i;
-            new LitmusRun(run, treeContext, debugger, litmus.get(i)).runAndReport(exhaustive, progressShare / testsLeft);
+            new LitmusRun(run, treeContext, debugger, litmus.get(i))
+                    .runAndReport(exhaustive, progressShare / testsLeft);
         }
         if (treeContext != null && !compiled.isEmpty()) {
             // Tell the user if the kernel's config limits the address space that the programs can use.
             String config =
                     Directories.readLatin1(treeContext.kernels().patched().config());
-            AddressSpaceNote.forConfig(config)
-                    .ifPresent(note -> run.summary().note(Topic.NOTE, note));
+            AddressSpaceNote.forConfig(config).ifPresent(note -> run.summary().note(Topic.NOTE, note));
         }
         BitSet ranOnBase = treeContext == null ? new BitSet() : treeContext.ranOnBase();
         for (int i = 0; i < compiled.size() && !run.context().stop().shouldStop(); i++) {

@@ -56,12 +56,13 @@ public final class DifferingStates {
     /**
      * A state in which the kernels differ, and in which further calls are to be made.
      *
-     * @param differingProperties the properties of pages that only one kernel has, such as {@code -saved tags}. Empty if only a
-     *     call's result, a VMA or a counter differs
+     * @param differingProperties the properties of pages that only one kernel has, such as {@code -saved tags}. Empty
+     *     if only a call's result, a VMA or a counter differs
      * @param callsInChain how many calls were made since the kernels first differed
      * @param isNewDifference whether no earlier state differed in the same properties
      */
-    public record DifferingState(State state, List<String> differingProperties, int callsInChain, boolean isNewDifference) {}
+    public record DifferingState(
+            State state, List<String> differingProperties, int callsInChain, boolean isNewDifference) {}
 
     /** The calls that one batch of tests is to try in a differing state. */
     public record Turn(State state, List<Move> moves) {}

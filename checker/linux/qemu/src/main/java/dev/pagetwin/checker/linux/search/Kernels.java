@@ -28,6 +28,7 @@ public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@N
     public boolean canReadSameStructures() {
         Vm.Image unpatched = base;
         return unpatched != null
-                && Stream.of(Layout.Part.values()).allMatch(part -> tested.reportsStatePart(part) == unpatched.reportsStatePart(part));
+                && Stream.of(Layout.Part.values())
+                        .allMatch(part -> tested.reportsStatePart(part) == unpatched.reportsStatePart(part));
     }
 }

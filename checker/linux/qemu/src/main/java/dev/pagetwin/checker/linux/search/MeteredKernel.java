@@ -135,7 +135,8 @@ public final class MeteredKernel {
      */
     public Observed observe(@Nullable Program earlier, Program prefix, Program whole) {
         int callNumber = prefix.calls().size() + 1;
-        Outcome afterPrefix = earlier == null ? enter(prefix) : forgetPrefixAndGetRunner().runEarlierThenPauseAfter(earlier, prefix);
+        Outcome afterPrefix =
+                earlier == null ? enter(prefix) : forgetPrefixAndGetRunner().runEarlierThenPauseAfter(earlier, prefix);
         if (!afterPrefix.isPaused()) {
             return observed(afterPrefix, whole, callNumber, /* countersBefore= */ Map.of());
         }
@@ -216,10 +217,9 @@ public final class MeteredKernel {
             return null;
         }
         // The duration is in instructions. An exiting process cannot report when it ended, so the whole run counts.
-        long duration =
-                call.type() == CallType.EXIT
-                        ? trace.instructionCountSincePause()
-                        : completion.end() - completion.start();
+        long duration = call.type() == CallType.EXIT
+                ? trace.instructionCountSincePause()
+                : completion.end() - completion.start();
         // A race cannot interrupt the call later than the largest delay, so the rest of the call is ignored.
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
         return new Profile(trace.preemptionPoints(callNumber), reachableByDelay, trace.footprint(callNumber));

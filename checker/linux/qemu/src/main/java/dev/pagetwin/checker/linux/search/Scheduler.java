@@ -63,7 +63,8 @@ public final class Scheduler {
      * @param cost in steps
      * @param leftOut how many tests were not run, keyed by a description of those tests
      */
-    public record StrategyTotals(Strategy strategy, long testsRun, long possible, long cost, Map<String, Long> leftOut) {}
+    public record StrategyTotals(
+            Strategy strategy, long testsRun, long possible, long cost, Map<String, Long> leftOut) {}
 
     private record Running(SourceAccount account, Job job) {}
 

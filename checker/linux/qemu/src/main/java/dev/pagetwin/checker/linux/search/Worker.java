@@ -158,7 +158,8 @@ public final class Worker implements Stop {
      */
     public int interruptLatency(int cpus) {
         // Any guest with that many CPUs will do. Take the default settings, with a swap device that the kernel has.
-        Call settings = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
+        Call settings =
+                Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
         return latencyByCpuCount.computeIfAbsent(
                 cpus, unused -> tested.measureInterruptLatency(Race.onCpus(settings, cpus)));
     }

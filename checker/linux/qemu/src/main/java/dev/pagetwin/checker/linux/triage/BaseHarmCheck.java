@@ -82,6 +82,7 @@ final class BaseHarmCheck {
         }
         // If the programs use a system call that the base does not have, wrong results on the base are to be expected,
         // and show no bug.
-        return onBase.includesCrashOrBreach() || (onBase.mayBeSecurityBug() && !baseBugs.baseLacksAFeatureFor(base, finding));
+        return onBase.includesCrashOrBreach()
+                || (onBase.mayBeSecurityBug() && !baseBugs.baseLacksAFeatureFor(base, finding));
     }
 }

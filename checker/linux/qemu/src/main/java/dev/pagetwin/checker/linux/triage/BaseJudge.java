@@ -163,7 +163,8 @@ final class BaseJudge {
             return true;
         }
         boolean crashesInCounterRead = finding.failure().counterFile() != null;
-        return crashesInCounterRead && new FindingCoverage(finding).ofLastProgram(runner).intersects(code);
+        return crashesInCounterRead
+                && new FindingCoverage(finding).ofLastProgram(runner).intersects(code);
     }
 
     /** Records that the base has a failure, and returns the judgement that says so. */

@@ -38,14 +38,15 @@ final class BaseSweeps {
 
     /** Returns the first variant that shows the bug. Returns null if none does before the budget is spent. */
     @Nullable
-    Finding findFirstEnforcingBudget(Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
+    Finding findFirstEnforcingBudget(
+            Question question, int budget, Stream<Finding> variants, Predicate<Finding> showsBug) {
         long limit = base.cost() + budget;
         return findFirst(question, budget, variants.takeWhile(variant -> base.cost() < limit), showsBug);
     }
 
     /**
-     * Returns the first variant that shows the bug, or null. Unlike {@link #findFirstEnforcingBudget}, this method does not
-     * enforce the budget. It runs until the stream ends or the user interrupts.
+     * Returns the first variant that shows the bug, or null. Unlike {@link #findFirstEnforcingBudget}, this method does
+     * not enforce the budget. It runs until the stream ends or the user interrupts.
      *
      * @param budget the budget that the stream itself enforces, by ending early. If the sweep spends it and finds
      *     nothing, the sweep is logged as unfinished.

@@ -143,7 +143,8 @@ public final class Bugs {
         if (!countingCouldHideBug(unshrunk, sameTitle)) {
             return false;
         }
-        boolean fitsExistingBug = sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
+        boolean fitsExistingBug =
+                sameTitle.stream().anyMatch(bug -> bug.signature().covers(unshrunk.signature()));
         return !fitsExistingBug && !retriedSignatures.contains(unshrunk.signature());
     }
 

@@ -64,8 +64,8 @@ final class NearbyInquiry {
     }
 
     private boolean baseFailsNearby() {
-        Finding failing =
-                sweeps.findFirstEnforcingBudget(Question.NEARBY_PROGRAMS, budget(), nearbyVariants(), this::baseHasBugIn);
+        Finding failing = sweeps.findFirstEnforcingBudget(
+                Question.NEARBY_PROGRAMS, budget(), nearbyVariants(), this::baseHasBugIn);
         return failing != null;
     }
 

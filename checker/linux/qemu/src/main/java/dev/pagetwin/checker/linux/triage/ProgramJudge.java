@@ -107,7 +107,8 @@ final class ProgramJudge {
      * @param requiredRuns at how many start times the patched kernel must have the problem
      */
     private Blame blame(Predicate<Execution> shows, int requiredRuns) {
-        Stream<Integer> startTimes = IntStream.range(0, ProgramJudgement.START_TIMES).boxed();
+        Stream<Integer> startTimes =
+                IntStream.range(0, ProgramJudgement.START_TIMES).boxed();
         Function<Integer, Noise.Sighting> showsOnBase = start -> lookOnBase(start, shows);
         Predicate<Integer> showsWithPatch = start -> shows.test(patched.at(start));
         Noise.Decision<Integer> decision =

@@ -119,7 +119,8 @@ final class SameBugCheck {
      * </ul>
      */
     private boolean baseCorruptsSamePage(Program nearby) {
-        boolean hasAddedCall = nearby.calls().size() > original.program().calls().size();
+        boolean hasAddedCall =
+                nearby.calls().size() > original.program().calls().size();
         Violation.Mismatch withPatch = corruptedValue(original.failure());
         if (withPatch == null || hasAddedCall) {
             return false;

@@ -210,7 +210,8 @@ final class ShrinkingCase {
     private boolean isWorthRetrying(Finding candidate) {
         int calls = candidate.program().calls().size();
         boolean hasFewerCalls = calls < program().calls().size();
-        boolean hasFewerPrograms = candidate.earlier().size() < current.earlier().size();
+        boolean hasFewerPrograms =
+                candidate.earlier().size() < current.earlier().size();
         return calls < MAX_CALLS_FOR_RETRY && (hasFewerCalls || hasFewerPrograms);
     }
 

@@ -56,7 +56,8 @@ final class VariantInquiry {
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Retiming.DEFAULT_BUDGET;
         Stream<Finding> variants = Retiming.variants(base, trimmed, budget);
         Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, variant -> {
-            List<Failure> failures = variant.runOn(base, disputed.leakReadings()).allFailures();
+            List<Failure> failures =
+                    variant.runOn(base, disputed.leakReadings()).allFailures();
             noteSecurityBugsOfBase(failures);
             return disputed.containsFailure(failures, variant.failure());
         });

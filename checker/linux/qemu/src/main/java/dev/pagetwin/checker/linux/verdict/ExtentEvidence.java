@@ -48,7 +48,9 @@ public sealed interface ExtentEvidence extends Evidence {
             long abandonedTransitions = transitions.stream()
                     .filter(transition -> transition.result() == Transition.Result.ABANDONED)
                     .count();
-            long testsRun = strategyRows.stream().mapToLong(Scheduler.StrategyTotals::testsRun).sum();
+            long testsRun = strategyRows.stream()
+                    .mapToLong(Scheduler.StrategyTotals::testsRun)
+                    .sum();
             long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
             long abandonedRandomPrograms = counts.sum(CounterGroup.ABANDONED);
             long abandonedPrograms = abandonedTransitions + abandonedRandomPrograms;

@@ -300,8 +300,7 @@ class CallEffectsTest {
     @MethodSource("versions")
     void aStackDumpReachesTheConsoleWithItsProgram(String version) {
         Program program = Program.parse("setup unchecked=yes pages=2; mmap va=1 growsdown=yes; vm.read");
-        Trace paused =
-                runner(version).pauseAfter(then(program, "observe")).trace();
+        Trace paused = runner(version).pauseAfter(then(program, "observe")).trace();
         for (Trace trace : List.of(paused, pass(version, program))) {
             String unexplained = trace.console().replace("GUP", "");
             assertThat(Crashes.find(Traces.printed(unexplained), 0, stack -> "") != null)

@@ -117,7 +117,9 @@ class SchedulerTest {
                 .forEach(start -> search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, start + "; madvise.cold"));
         search.make(TransitionChecks.READ_BACK_IF_PATCH_RAN, "default; mlock", "default; fork");
         List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)
-                .nextTransitions(100).stream().map(transition -> transition.move().type()).toList();
+                .nextTransitions(100).stream()
+                        .map(transition -> transition.move().type())
+                        .toList();
         assertThat(turns).containsOnly(CallType.COLD, CallType.MLOCK);
         assertThat(Collections.frequency(turns, CallType.MLOCK)).isBetween(20, 80);
     }

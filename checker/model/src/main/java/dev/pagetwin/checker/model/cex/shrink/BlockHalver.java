@@ -21,8 +21,9 @@ record BlockHalver(int oldBlockSize) {
         Bounds bounds = run.bounds();
         int oldBlockSize = bounds.cont();
         Bounds smaller = bounds.withCont(oldBlockSize / 2).withOrder(lowerOrder(bounds.order()));
-        List<Op> scaled =
-                run.ops().stream().map(new BlockHalver(oldBlockSize)::halvedStep).toList();
+        List<Op> scaled = run.ops().stream()
+                .map(new BlockHalver(oldBlockSize)::halvedStep)
+                .toList();
         return StepFitter.fit(new SizedRun(bounds, scaled), smaller);
     }
 

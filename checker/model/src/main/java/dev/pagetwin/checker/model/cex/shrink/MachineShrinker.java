@@ -80,9 +80,8 @@ final class MachineShrinker {
         while (tried > tooLow && tried < valueInBestRun(dimension) && budget.hasWorkLeft()) {
             Bounds lower = boundsWith(dimension, tried);
             // skipReason() is null if the design supports a machine with these bounds.
-            boolean isAccepted = lower != null
-                    && design.skipReason(lower) == null
-                    && best.offer(StepFitter.fit(best.run(), lower));
+            boolean isAccepted =
+                    lower != null && design.skipReason(lower) == null && best.offer(StepFitter.fit(best.run(), lower));
             if (!isAccepted) {
                 tooLow = tried;
             }

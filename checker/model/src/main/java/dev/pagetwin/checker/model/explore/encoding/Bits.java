@@ -138,7 +138,9 @@ public class Bits {
     boolean sortsBefore(Bits other) {
         int common = Math.min(wordCount(), other.wordCount());
         int firstDifference = Arrays.mismatch(words, 0, common, other.words, 0, common);
-        return firstDifference < 0 ? wordCount() < other.wordCount() : words[firstDifference] < other.words[firstDifference];
+        return firstDifference < 0
+                ? wordCount() < other.wordCount()
+                : words[firstDifference] < other.words[firstDifference];
     }
 
     /** A hash of the whole string. */

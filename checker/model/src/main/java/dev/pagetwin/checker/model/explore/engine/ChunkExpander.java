@@ -37,7 +37,8 @@ final class ChunkExpander implements Sink {
         this.payloadWords = model.payloadWords();
         this.statesVaryInLength = payloadWords == Model.VARIABLE;
         this.collector = new SuccessorCollector(model, partitionBits);
-        this.statistics = new LevelCounts(model.actions().size(), model.counters().size());
+        this.statistics =
+                new LevelCounts(model.actions().size(), model.counters().size());
     }
 
     LevelCounts statistics() {

@@ -95,7 +95,8 @@ final class NextSliceBuilder {
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             int partition = previous.firstPartition + partitionIndex;
             // The inbox returns its states in several arrays, or segments. Each becomes one chunk.
-            for (SegmentedRecords.Segment segment : takeNewStates(partitionIndex).segments()) {
+            for (SegmentedRecords.Segment segment :
+                    takeNewStates(partitionIndex).segments()) {
                 chunks.add(new Chunk(StatePosition.pack(partition, segment.firstRecordIndex()), segment));
             }
         }

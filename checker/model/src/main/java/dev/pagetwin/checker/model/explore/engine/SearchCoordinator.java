@@ -44,7 +44,8 @@ public final class SearchCoordinator {
         this.model = model;
         this.observer = observer;
         this.totals = new SearchTotals(model.actions().size(), model.counters().size());
-        this.levelCounts = new LevelCounts(model.actions().size(), model.counters().size());
+        this.levelCounts =
+                new LevelCounts(model.actions().size(), model.counters().size());
     }
 
     /** The level that is expanded next. */

@@ -175,7 +175,8 @@ public final class Slice implements Serializable {
         private static long[] encode(Slice slice) {
             int actionCount = slice.newStatesByAction.length;
             long[] words = new long[HEADER_WORDS + actionCount + slice.report.length];
-            words[FRONTIER_SIZE] = Arrays.stream(slice.chunkSizes).asLongStream().sum();
+            words[FRONTIER_SIZE] =
+                    Arrays.stream(slice.chunkSizes).asLongStream().sum();
             words[BYTES] = slice.bytes();
             System.arraycopy(slice.newStatesByAction, 0, words, HEADER_WORDS, actionCount);
             System.arraycopy(slice.report, 0, words, HEADER_WORDS + actionCount, slice.report.length);

@@ -16,8 +16,8 @@ import java.util.NoSuchElementException;
  * level has two phases:
  *
  * <ol>
- *   <li>{@link #expandLazily} computes the successors of the frontier. It packs them into messages for the slices that own
- *       them.
+ *   <li>{@link #expandLazily} computes the successors of the frontier. It packs them into messages for the slices that
+ *       own them.
  *   <li>{@link #accept} reads the messages that a slice has received, and builds the slice for the next level. The
  *       received states that were not visited before become its frontier.
  * </ol>
@@ -65,7 +65,8 @@ public final class SliceWorker {
     public Slice emptySlice(int sliceNumber) {
         int firstPartition = firstPartitionOf(sliceNumber);
         int partitionCount = firstPartitionOf(sliceNumber + 1) - firstPartition;
-        return new Slice(sliceNumber, firstPartition, partitionCount, model.actions().size());
+        return new Slice(
+                sliceNumber, firstPartition, partitionCount, model.actions().size());
     }
 
     private int firstPartitionOf(int sliceNumber) {

@@ -178,7 +178,8 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     private RunBatch.BatchResult repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.FailingRun> wanted) {
         RunBatch.BatchResult result = batch.execute(schedule, wanted);
-        boolean hasPassed = result.wantedFailure() == null && result.unwantedFailures().isEmpty();
+        boolean hasPassed =
+                result.wantedFailure() == null && result.unwantedFailures().isEmpty();
         if (hasPassed) {
             throw design.exceptionForUnrepeatedFailure();
         }

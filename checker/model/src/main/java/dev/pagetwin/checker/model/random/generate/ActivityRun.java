@@ -99,7 +99,8 @@ public final class ActivityRun {
     }
 
     private static Preset presetWithAllOperations(Bounds bounds) {
-        return new Preset("whole-calls", "histories of whole calls", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        return new Preset(
+                "whole-calls", "histories of whole calls", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
     /** Takes all steps, with the cleanup. */

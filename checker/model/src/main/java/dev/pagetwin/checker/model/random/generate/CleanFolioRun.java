@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.FailingRaceFinder;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -84,7 +84,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
         // Allow all operations, also the optional ones.
-        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        return new Preset(
+                "clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
     }
 
     /**
@@ -116,10 +117,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 List.of(new Age.Reference(MM, START)),
                 List.of(new Smmu.Touch(MM, second), new Age.Reference(MM, START)),
                 List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
-                List.of(
-                        new Munmap(MM, START, /* len= */ 1),
-                        new Smmu.Touch(MM, second),
-                        new Age.Reference(MM, second)),
+                List.of(new Munmap(MM, START, /* len= */ 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
                 // The whole folio is discarded, or replaced by another.
                 List.of(new Batch.Discard(MM, START, /* busy= */ false)),
                 List.of(new ReplaceFolio(MM, START, folioOrder(ptesPerBlock), Pfn.of(pages))));

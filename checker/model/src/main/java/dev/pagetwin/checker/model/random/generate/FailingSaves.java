@@ -65,7 +65,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         // design's own settings (its "profile") for when tags are saved and zeroed.
         return Stream.of(privatePage, shmemPage, largeFolio)
                 .filter(bounds -> design.skipReason(bounds) == null)
-                .map(bounds -> new Preset("failing-saves", "each allocation of a save", bounds, Preset.OPTIONAL_PATHS, Set.of()))
+                .map(bounds -> new Preset(
+                        "failing-saves", "each allocation of a save", bounds, Preset.OPTIONAL_PATHS, Set.of()))
                 .map(preset -> new FailingSaves(DesignPresets.withProfileOfDesign(preset, design)))
                 .toList();
     }

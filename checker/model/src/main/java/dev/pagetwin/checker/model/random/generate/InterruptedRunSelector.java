@@ -116,8 +116,8 @@ record InterruptedRunSelector(Design design) {
     /** The situation's machine, with all operations and the design's settings for when tags are saved and zeroed. */
     private Preset presetOf(RaceSituation situation) {
         String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
-        Preset withAllOperations =
-                new Preset(name, "short interruptions", situation.bounds(), Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        Preset withAllOperations = new Preset(
+                name, "short interruptions", situation.bounds(), Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
         return DesignPresets.withProfileOfDesign(withAllOperations, design);
     }
 

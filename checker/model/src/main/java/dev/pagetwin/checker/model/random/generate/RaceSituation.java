@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  * in which races begin.
  *
  * @param device the kind of swap device
- * @param neighbourPlace where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
- *     which can take over a slot or a frame that has just been freed
+ * @param neighbourPlace where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second
+ *     folio, which can take over a slot or a frame that has just been freed
  */
 record RaceSituation(
         Memory memory,

@@ -63,7 +63,9 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
 
     private static Timeline timeline(ObjectTimeline object, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
-        values.put(recording.firstRecordedStep(), jsonValues(object.changes().get(0).before()));
+        values.put(
+                recording.firstRecordedStep(),
+                jsonValues(object.changes().get(0).before()));
         object.changes().forEach(change -> values.put(change.step(), jsonValues(change.after())));
         return new Timeline(
                 object.name(),

@@ -28,8 +28,9 @@ final class ArgumentDefaults {
         values.removeIf(value -> value == null);
         // An Op.Alloc says which allocations fail, and by default none does. An argument with an implied value is an
         // option that lines normally leave out.
-        boolean triesOnlyFirstValue =
-                DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.defaultValue() != null;
+        boolean triesOnlyFirstValue = DEFAULT_TO_FIRST_VALUE.contains(arg.name())
+                || arg.type() == Op.Alloc.class
+                || arg.defaultValue() != null;
         if (triesOnlyFirstValue) {
             return values.subList(0, 1);
         }

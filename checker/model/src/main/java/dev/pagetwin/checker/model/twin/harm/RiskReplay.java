@@ -76,6 +76,7 @@ public final class RiskReplay {
 
     private static boolean isBackInEarlierState(Implementation impl, List<Machine> earlierStates) {
         // readState() copies from its argument what only the specification records, so that part always matches.
-        return earlierStates.stream().anyMatch(earlier -> impl.readState(earlier).equals(earlier));
+        return earlierStates.stream()
+                .anyMatch(earlier -> impl.readState(earlier).equals(earlier));
     }
 }

@@ -39,18 +39,26 @@ final class CallAbstraction {
                         calls.mremapNext(mm) < 0 ? null : Va.of(calls.mremapNext(mm)),
                         calls.rollingBack(mm));
             // A copy-on-write fault.
-            case COPYING -> new Call.Copying(va, Pfn.of(calls.cowSource(mm)), Pfn.of(calls.page(mm)), calls.isUnshareFault(mm));
+            case COPYING ->
+                new Call.Copying(va, Pfn.of(calls.cowSource(mm)), Pfn.of(calls.page(mm)), calls.isUnshareFault(mm));
             case COLLAPSING ->
                 new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
             // A fault that reserves memory for a page's tags.
             case RESERVING ->
                 new Call.Reserving(
-                        va, Pfn.of(calls.page(mm)), Pfn.of(calls.blockToReserve(mm)), calls.failedAttempts(mm), calls.allocating(mm));
+                        va,
+                        Pfn.of(calls.page(mm)),
+                        Pfn.of(calls.blockToReserve(mm)),
+                        calls.failedAttempts(mm),
+                        calls.allocating(mm));
             // A ptrace call that writes a tag.
             case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
                 new Call.SwappingIn(
-                        va, SlotId.of(calls.slot(mm)), PageAbstraction.pfnOrNull(calls.page(mm)), calls.bypassedSwapCache(mm));
+                        va,
+                        SlotId.of(calls.slot(mm)),
+                        PageAbstraction.pfnOrNull(calls.page(mm)),
+                        calls.bypassedSwapCache(mm));
             // A swap fault that has only the PTE left to set.
             case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
         };

@@ -167,8 +167,10 @@ class SlicesTest {
         work.expandLazily(work.emptySlice(1), 3, sent);
         assertThat(sent.isUsableAtLevel(3)).isFalse();
         assertThat(sent.isUsableAtLevel(4)).isTrue();
-        assertThatThrownBy(() -> work.expandLazily(work.emptySlice(1), 3, sent)).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> work.expandLazily(work.emptySlice(0), 4, sent)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> work.expandLazily(work.emptySlice(1), 3, sent))
+                .isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> work.expandLazily(work.emptySlice(0), 4, sent))
+                .isInstanceOf(IllegalStateException.class);
     }
 
     @ParameterizedTest

@@ -32,8 +32,9 @@ class InterruptedRunTest {
                 List.of(Memory.values(), Device.values(), TagStorage.values(), Tagging.values(), new Obstacle[] {
                     Obstacle.PROT_NONE, Obstacle.PIN
                 });
-        Set<List<Object>> pairs =
-                RUNS.stream().flatMap(run -> run.testedCombinations().stream()).collect(Collectors.toCollection(HashSet::new));
+        Set<List<Object>> pairs = RUNS.stream()
+                .flatMap(run -> run.testedCombinations().stream())
+                .collect(Collectors.toCollection(HashSet::new));
         assertThat(pairs.add(List.of(Memory.SHMEM, Obstacle.PIN)))
                 .as("the one pair that the model lacks")
                 .isTrue();

@@ -48,6 +48,7 @@ class ArrowTracesTest {
     void theWholeSearchFindsTheRecordedTraces() {
         assertThat(RECORDED.text())
                 .as(STALE)
-                .isEqualTo(ArrowTraces.search(ArrowTraces.STATES_PER_PRESET, Progress.NONE).text());
+                .isEqualTo(ArrowTraces.search(ArrowTraces.STATES_PER_PRESET, Progress.NONE)
+                        .text());
     }
 }

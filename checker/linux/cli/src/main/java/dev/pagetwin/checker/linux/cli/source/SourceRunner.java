@@ -57,8 +57,7 @@ public final class SourceRunner {
 
     /** @param tested {@link #design}, or the copy without leak checks that the judge uses for a second run */
     private RunResult searchAtRandom(SourceDesign tested, RandomCheck.Settings settings) {
-        RandomCheck check =
-                new RandomCheck(tested, compare, settings, context, found -> recordIfNotNew(tested, found));
+        RandomCheck check = new RandomCheck(tested, compare, settings, context, found -> recordIfNotNew(tested, found));
         // The search limits the length of its summary, so tell it how many lines the report will add.
         check.leaveRoomFor(() -> judge.countAddedSummaryLines(tested));
         RunResult result = check.run();

@@ -88,8 +88,8 @@ record CallDifference(Call call, Mismatch mismatch) {
             case WRONG_RESULT -> "returned " + Errno.text(onPatched()) + ", and succeeds on the base";
             case WRONG_FAULT -> page + ": got " + Violation.text(mismatch.foundFault()) + ", and no fault on the base";
             default ->
-                page + ", granule " + mismatch.granule() + ": read " + onPatched() + ", and "
-                        + onBase() + " on the base";
+                page + ", granule " + mismatch.granule() + ": read " + onPatched() + ", and " + onBase()
+                        + " on the base";
         };
     }
 }

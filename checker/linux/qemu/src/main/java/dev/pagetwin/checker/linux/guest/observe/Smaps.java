@@ -20,8 +20,7 @@ final class Smaps {
     private static final int ADDRESSES = 0, PERMISSIONS = 1, OFFSET = 2, INODE = 4;
 
     /** The keys in the result of {@link #parse} that tell shared hugetlb pages from private ones. */
-    static final Set<String> HUGETLB_SHARING =
-            Set.of(resultKey("Shared_Hugetlb"), resultKey("Private_Hugetlb"));
+    static final Set<String> HUGETLB_SHARING = Set.of(resultKey("Shared_Hugetlb"), resultKey("Private_Hugetlb"));
 
     private static final Set<String> ZEROS = Set.of("0", "0 kB");
 

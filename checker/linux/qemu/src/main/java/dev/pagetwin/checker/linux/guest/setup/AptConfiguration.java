@@ -98,8 +98,9 @@ record AptConfiguration(Path directory, Suite suite, String architecture, Mirror
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
         // Copy the host's proxy settings.
-        String hostSettings =
-                new Subprocess("apt-config", "dump").run(directory, AptCommands.TIMEOUT).out();
+        String hostSettings = new Subprocess("apt-config", "dump")
+                .run(directory, AptCommands.TIMEOUT)
+                .out();
         hostSettings
                 .lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))

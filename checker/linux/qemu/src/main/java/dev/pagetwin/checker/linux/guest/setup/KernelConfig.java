@@ -47,7 +47,8 @@ public final class KernelConfig {
 
     /** The options without which nothing can be tested. */
     public static List<String> required() {
-        return defaultFragment().lines()
+        return defaultFragment()
+                .lines()
                 .dropWhile(line -> !line.equals("# " + REQUIRED_HEADING))
                 .skip(1)
                 .takeWhile(line -> !line.isEmpty())

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.common.host.Checksums;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -34,7 +34,9 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     /** The boots that {@link #bootAhead} has queued, and whose VMs nobody has taken yet. */
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
 
-    /** The cache of {@link #cachedPerKernel(Class, Supplier)}: values that depend only on the kernel, one for each type. */
+    /**
+     * The cache of {@link #cachedPerKernel(Class, Supplier)}: values that depend only on the kernel, one for each type.
+     */
     private final Map<Class<?>, Record> perKernelCache = new ConcurrentHashMap<>();
 
     /** The text of /proc/kallsyms; null until it is first needed. */

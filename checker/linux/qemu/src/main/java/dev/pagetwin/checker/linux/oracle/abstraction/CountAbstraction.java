@@ -7,7 +7,6 @@ import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.List;

@@ -66,7 +66,8 @@ final class CallComparer {
             return null;
         }
         CallEnds ends = CallEnds.of(model, before.modelStates(), call);
-        boolean modelLacksCall = ends.states().isEmpty() && !ends.missingFeatures().isEmpty();
+        boolean modelLacksCall =
+                ends.states().isEmpty() && !ends.missingFeatures().isEmpty();
         if (modelLacksCall) {
             results.missingFeatures.addAll(ends.missingFeatures());
             return null;

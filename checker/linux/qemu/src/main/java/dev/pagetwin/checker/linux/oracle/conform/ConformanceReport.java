@@ -158,7 +158,8 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
         // security bug of a released kernel.
         if (shortest instanceof PageMismatch page) {
             lines.addAll(Wrap.words("  calls      ", page.program().toString().replace("\n", "; ")));
-            lines.addAll(Wrap.words("  " + page.address() + " before  ", page.before().toString()));
+            lines.addAll(Wrap.words(
+                    "  " + page.address() + " before  ", page.before().toString()));
             lines.addAll(Wrap.words("  Linux      ", page.linux().toString()));
             lines.addAll(Wrap.words("  model      ", Objects.toString(page.model(), "no result")));
         }

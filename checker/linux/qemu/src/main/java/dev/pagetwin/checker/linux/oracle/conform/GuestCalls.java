@@ -46,7 +46,8 @@ final class GuestCalls {
                 real.add(AWAIT_KSMD.with(Arg.MM, call.mm()));
             }
         }
-        Call setup = workload.start().setup().with(Arg.PAGES, workload.pagesPerProcess() * workload.realPagesPerModelPage());
+        Call setup =
+                workload.start().setup().with(Arg.PAGES, workload.pagesPerProcess() * workload.realPagesPerModelPage());
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 

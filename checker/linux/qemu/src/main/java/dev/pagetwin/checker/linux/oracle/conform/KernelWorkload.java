@@ -159,7 +159,15 @@ public record KernelWorkload(
         int filePages = mayMapFile ? Math.min(pagesPerProcess(), CallPlans.MAX_FILE_PAGES) : 0;
         // With 0, the model has no contpte.
         int ptesPerContBlock = order == CONT_ORDER ? 1 << CONT_ORDER : 0;
-        return new Bounds(processes(), pagesPerProcess(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
+        return new Bounds(
+                        processes(),
+                        pagesPerProcess(),
+                        frames,
+                        slots,
+                        granules,
+                        MTE_TAGS,
+                        CallPlans.DATA_VALUES,
+                        profile)
                 .withOffsets(filePages)
                 .withOrder(order)
                 .withCont(ptesPerContBlock);

@@ -19,9 +19,11 @@ public final class FixCheck {
      */
     public static boolean isFixed(Finding finding, Runner fixed, Runner failing) {
         Outcome onFixed = fixed.run(finding.earlier(), finding.program(), /* profile= */ false);
-        Trace onFailing = failing.run(finding.earlier(), finding.program(), /* profile= */ false).trace();
+        Trace onFailing = failing.run(finding.earlier(), finding.program(), /* profile= */ false)
+                .trace();
         int failingCall = finding.failure().call();
-        int callsBeforeFailure = failingCall == Failure.NO_CALL ? finding.program().calls().size() : failingCall - 1;
+        int callsBeforeFailure =
+                failingCall == Failure.NO_CALL ? finding.program().calls().size() : failingCall - 1;
         for (int number = 1; number <= callsBeforeFailure; number++) {
             Trace.Completion was = onFailing.completion(number);
             Trace.Completion now = onFixed.trace().completion(number);

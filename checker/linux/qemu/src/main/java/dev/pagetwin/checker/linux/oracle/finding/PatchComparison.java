@@ -36,7 +36,8 @@ public record PatchComparison(Runner tested, Runner base) {
     public @Nullable Finding findNewCrash(Finding finding) {
         Failure failure = finding.failure();
         // True if the failure is not itself a crash, but carries the report of a later crash.
-        boolean isFollowedByCrash = failure.includesCrashOrBreach() && !failure.source().hasKernelStack();
+        boolean isFollowedByCrash =
+                failure.includesCrashOrBreach() && !failure.source().hasKernelStack();
         if (!isFollowedByCrash) {
             return null;
         }
@@ -45,8 +46,8 @@ public record PatchComparison(Runner tested, Runner base) {
             return null;
         }
         // The outcome lists the wrong value first, and the crash second.
-        List<Failure> failures =
-                tested.run(finding.earlier(), finding.program(), /* profile= */ false).failures();
+        List<Failure> failures = tested.run(finding.earlier(), finding.program(), /* profile= */ false)
+                .failures();
         return failures.size() < 2 ? null : new Finding(finding.earlier(), finding.program(), failures.get(1));
     }
 }

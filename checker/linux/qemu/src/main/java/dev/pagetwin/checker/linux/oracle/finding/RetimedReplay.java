@@ -42,8 +42,8 @@ public record RetimedReplay(Outcome outcomeAsRecorded, List<Finding> failures, i
         }
         Outcome asRecorded = runner.runWithLeakCheck(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
         // code().within(wanted) is the wanted code that the last program has run.
-        boolean reachesCode =
-                wanted.isEmpty() || !asRecorded.trace().immutableCoverage().within(wanted).isEmpty();
+        boolean reachesCode = wanted.isEmpty()
+                || !asRecorded.trace().immutableCoverage().within(wanted).isEmpty();
         boolean reproduces = collectNewFailures(finding, asRecorded, found);
         boolean isWorthRetiming = !reproduces && !asRecorded.hasCrashed() && reachesCode;
         long variantsTried = isWorthRetiming ? tryOtherTimings(runner, finding, found) : 0;

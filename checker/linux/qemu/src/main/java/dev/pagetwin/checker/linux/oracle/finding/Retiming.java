@@ -50,8 +50,9 @@ public final class Retiming {
 
     /** The programs of a finding without their races, signals and injected failures. */
     public static Finding withoutRacesAndInjections(Finding finding) {
-        List<Program> earlier =
-                finding.earlier().stream().map(Retiming::withoutRacesAndInjections).toList();
+        List<Program> earlier = finding.earlier().stream()
+                .map(Retiming::withoutRacesAndInjections)
+                .toList();
         return new Finding(earlier, withoutRacesAndInjections(finding.program()), finding.failure());
     }
 

@@ -59,8 +59,7 @@ record ChangeBlame(KernelPair pair) {
             BitSet inLastCall = new BitSet();
             // Run all calls but the last, and pause. Then resume, and record the instructions of the last call.
             Program beforeLastCall = ProgramSlice.through(example, lastCall - 1);
-            boolean hasReachedLastCall =
-                    runner.pauseAfter(beforeLastCall).isPaused();
+            boolean hasReachedLastCall = runner.pauseAfter(beforeLastCall).isPaused();
             if (hasReachedLastCall) {
                 runner.resume(example, /* unchecked= */ true)
                         .trace()

@@ -163,7 +163,8 @@ record KernelPair(
     SeriesResults runInNewSession(
             Session newSession, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
-            VmConfig newVm = newSession.vm(newSession.kernels().patched()).withChangedCode(patchedVmConfig.changedCode());
+            VmConfig newVm =
+                    newSession.vm(newSession.kernels().patched()).withChangedCode(patchedVmConfig.changedCode());
             KernelPair pair = new KernelPair(newSession, coverage, newVm, guests.runner(newVm), base);
             return pair.runAndExplainFailures(run -> {
                 // Pass on the failures of the base that the earlier sessions have found.

@@ -77,7 +77,8 @@ final class LinuxRun {
     /** Runs the user's tests, and nothing else. */
     KernelReport run(UserTests tests) {
         if (!hasSeries()) {
-            return runWithoutSeries(run -> tests.run(run, treeContextWithoutSeries(run), /* progressShare= */ 1), UserTests.PASSED);
+            return runWithoutSeries(
+                    run -> tests.run(run, treeContextWithoutSeries(run), /* progressShare= */ 1), UserTests.PASSED);
         }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
         return runWithSeries(pair, run -> {

@@ -105,7 +105,8 @@ final class LockdepStage {
             try {
                 base = builder.build(series, series.base());
             } catch (BadInput e) {
-                reportSkipped(earlier, "the base does not build with it, " + e.lines().get(0));
+                reportSkipped(
+                        earlier, "the base does not build with it, " + e.lines().get(0));
                 return List.of();
             }
             Build patched = builder.build(series, series.patched());

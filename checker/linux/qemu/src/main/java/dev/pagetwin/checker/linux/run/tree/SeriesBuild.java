@@ -125,8 +125,10 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
      * notes, which only the complete report shows.
      */
     private void reportCompilerOutput(Topic topic, List<String> output) {
-        String firstError =
-                output.stream().filter(line -> line.contains("error: ")).findFirst().orElse(null);
+        String firstError = output.stream()
+                .filter(line -> line.contains("error: "))
+                .findFirst()
+                .orElse(null);
         for (String line : output) {
             if (firstError == null || line.equals(firstError)) {
                 summary.note(topic, line);

@@ -54,7 +54,8 @@ final class AnswerRecorder {
                     outcome.failure() != null ? "failed" : "ended early: " + outcome.whyAbandoned(),
                     1);
             // The run has no answer. An empty one with a count of 0 still records the kernel code that ran.
-            answers.add(new JobResult.RunsWithOutcome(program, new RunOutcome(List.of()), /* count= */ 0, codeOfCalls(trace)));
+            answers.add(new JobResult.RunsWithOutcome(
+                    program, new RunOutcome(List.of()), /* count= */ 0, codeOfCalls(trace)));
             return;
         }
         RunOutcome answer = answerOf(program, trace);

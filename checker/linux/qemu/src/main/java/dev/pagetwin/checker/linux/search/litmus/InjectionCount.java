@@ -21,8 +21,11 @@ record InjectionCount(Program program, int index) implements Job {
     public void run(Worker worker) {
         for (int nth = 1; nth <= Arg.FAIL_NTH.max() && !worker.shouldStop(); nth++) {
             Program prefix = Variant.withoutRaces(ProgramSlice.through(programFailingAt(nth), index + 1));
-            Trace.Completion completion =
-                    worker.tested().forgetPrefixAndGetRunner().run(prefix).trace().completion(index + 1);
+            Trace.Completion completion = worker.tested()
+                    .forgetPrefixAndGetRunner()
+                    .run(prefix)
+                    .trace()
+                    .completion(index + 1);
             if (completion == null) {
                 worker.count(CounterGroup.NO_OUTCOME, "did not return", 1);
                 return;

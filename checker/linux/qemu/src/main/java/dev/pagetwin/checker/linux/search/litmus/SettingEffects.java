@@ -136,7 +136,9 @@ final class SettingEffects {
             markIneffectiveUnless(Arg.READAHEAD, () -> events.happenedInVmstat("swap_ra"), "no page was read ahead");
         } else {
             markIneffectiveUnless(
-                    Arg.READAHEAD, () -> events.happenedInVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
+                    Arg.READAHEAD,
+                    () -> events.happenedInVmstat("pswpin", "zswpin", "swpin_zero"),
+                    "no page was swapped in");
         }
     }
 
@@ -183,7 +185,8 @@ final class SettingEffects {
     /** Whether the kernel has allocated a folio of an order. vmstat counts PMD-sized folios, and sysfs the others. */
     private static boolean hasAllocatedFolio(EventCounts events, int order, int pmdOrder) {
         if (order == pmdOrder) {
-            return events.happenedInVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc");
+            return events.happenedInVmstat(
+                    "thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc");
         }
         return events.happenedAtOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
     }

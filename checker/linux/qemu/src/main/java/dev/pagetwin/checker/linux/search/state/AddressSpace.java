@@ -251,6 +251,7 @@ public final class AddressSpace {
 
     /** Returns the program on which two kernels are compared: it reports pages and counters, and then reads back. */
     public Program comparisonProgram() {
-        return programFollowedBy(observationCalls(/* withVmasAndCounters= */ true)).followedBy(readBackCalls());
+        return programFollowedBy(observationCalls(/* withVmasAndCounters= */ true))
+                .followedBy(readBackCalls());
     }
 }

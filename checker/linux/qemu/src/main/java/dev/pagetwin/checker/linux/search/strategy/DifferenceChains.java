@@ -166,6 +166,8 @@ final class DifferenceChains extends TransitionSource {
 
     @Override
     public Map<String, Long> testsLeftOut() {
-        return Map.of("states that differ from the base, and were not followed", differingStates.countStatesWithoutFurtherCall());
+        return Map.of(
+                "states that differ from the base, and were not followed",
+                differingStates.countStatesWithoutFurtherCall());
     }
 }

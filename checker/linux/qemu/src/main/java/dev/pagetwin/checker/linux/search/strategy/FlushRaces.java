@@ -160,7 +160,8 @@ final class FlushRaces implements Source {
          * @param partnerFirst null if the calls cannot race in that order
          * @param profile what the tested call runs, and when, without a race
          */
-        private record ProfiledRace(Race testedFirst, @Nullable Race partnerFirst, Profile profile) {}
+        private record ProfiledRace(
+                Race testedFirst, @Nullable Race partnerFirst, Profile profile) {}
 
         /** Builds the race of a move in a state. Returns null if the race is impossible, or not worth running. */
         private @Nullable ProfiledRace prepareRace(Worker worker, State state, AddressSpace space, Move tested) {

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult.PassedRace;
 import dev.pagetwin.checker.linux.search.LeakCheck;
-import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import java.util.BitSet;

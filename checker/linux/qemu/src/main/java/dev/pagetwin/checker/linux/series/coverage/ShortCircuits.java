@@ -80,7 +80,7 @@ record ShortCircuits(PatchedTree tree, ExecutedSource executed) {
         // The body is the following units that are nested more deeply than the head.
         Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > head.depth());
         // A statement on the same line as the condition proves nothing, since the two share that line's instructions.
-        return body.anyMatch(unit ->
-                unit.first() > head.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
+        return body.anyMatch(
+                unit -> unit.first() > head.last() && executed.anyLineRan(function.path(), unit.first(), unit.last()));
     }
 }

@@ -222,8 +222,8 @@ public final class BuildCache implements Closeable {
         List<ListedEntry> entries = new ArrayList<>();
         try {
             for (Path entry : entries(Kind.WORKSPACES, Kind.KERNELS)) {
-                entries.add(
-                        new ListedEntry(entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
+                entries.add(new ListedEntry(
+                        entry, StateFiles.read(entry.resolve("description")), Directories.totalBytes(entry)));
             }
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));

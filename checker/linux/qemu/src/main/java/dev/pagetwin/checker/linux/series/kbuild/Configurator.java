@@ -73,7 +73,8 @@ record Configurator(Make make, ConfigRequest request) {
         Path stamp = make.workspace().activeSet().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(digestOfRun(rules, text))) {
             // A full config is completed with olddefconfig. A fragment is applied on top of allnoconfig.
-            Path input = request.isFullConfig() ? configFile() : make.workspace().fragment();
+            Path input =
+                    request.isFullConfig() ? configFile() : make.workspace().fragment();
             StateFiles.write(input, text);
             make.configure(request.isFullConfig() ? "olddefconfig" : "allnoconfig", input);
             StateFiles.write(stamp, digestOfRun(rules, text));
@@ -93,8 +94,8 @@ record Configurator(Make make, ConfigRequest request) {
      */
     private List<String> overriddenUserOptions(Map<String, String> result) {
         List<String> options = new ArrayList<>(request.userValues().keySet());
-        options.removeIf(
-                option -> result.getOrDefault(option, "n").equals(request.userValues().get(option)));
+        options.removeIf(option ->
+                result.getOrDefault(option, "n").equals(request.userValues().get(option)));
         return options;
     }
 

@@ -66,7 +66,8 @@ final class FilesToCheck {
         if (!edited.endsWith(".h")) {
             return changedLater;
         }
-        HeaderEdit edit = HeaderEdit.of(edited, text(versions, beforePatch, edited), text(versions, afterPatch, edited));
+        HeaderEdit edit =
+                HeaderEdit.of(edited, text(versions, beforePatch, edited), text(versions, afterPatch, edited));
         Set<String> atRisk = new TreeSet<>();
         for (String path : changedLater) {
             if (edit.mayBreak(text(versions, afterPatch, path))) {

@@ -20,9 +20,9 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the object files that a change to headers does not affect, so that {@link HeaderSetBuilder} can reuse them without
- * compiling. An object is reusable if the declarations that its C file really uses are the same before and after the
- * change. Any step that finds a reason against reuse throws {@link MustCompile}, and we record that reason.
+ * Finds the object files that a change to headers does not affect, so that {@link HeaderSetBuilder} can reuse them
+ * without compiling. An object is reusable if the declarations that its C file really uses are the same before and
+ * after the change. Any step that finds a reason against reuse throws {@link MustCompile}, and we record that reason.
  *
  * <p>To save time, a preprocessed C file is compared in two parts:
  *
@@ -121,7 +121,8 @@ final class HeaderComparison {
         TranslationUnit before = TranslationUnit.of(/* prefix= */ null, oldCode);
         TranslationUnit after = TranslationUnit.of(/* prefix= */ null, newCode);
         after.requireSameCodeAs(before, headers);
-        ChangedMacros macros = new ChangedMacros(oldPreprocessor.readMacros(variant), newPreprocessor.readMacros(variant));
+        ChangedMacros macros =
+                new ChangedMacros(oldPreprocessor.readMacros(variant), newPreprocessor.readMacros(variant));
         return new CommonHeadersChange(before, after, macros, CommonFingerprints.of(oldCode, newCode));
     }
 

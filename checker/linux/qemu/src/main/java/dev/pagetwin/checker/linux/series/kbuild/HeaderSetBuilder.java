@@ -174,8 +174,8 @@ record HeaderSetBuilder(SeriesWorkspace seriesWorkspace, SeriesVersions versions
                 .toList();
         List<CompileCommand> allCommands = new ArrayList<>();
         List<CompileCommand> includers = new ArrayList<>();
-        Set<String> objects =
-                new TreeSet<>(new BuildRecords(workspace).targets(preprocessor.make().tools()));
+        Set<String> objects = new TreeSet<>(
+                new BuildRecords(workspace).targets(preprocessor.make().tools()));
         for (String object : objects) {
             String commandFileText =
                     StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());

@@ -59,7 +59,8 @@ final class Leases {
             channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             CHANNELS.put(root, channel);
         }
-        long rangeIndex = Integer.toUnsignedLong(root.relativize(entry).toString().hashCode());
+        long rangeIndex =
+                Integer.toUnsignedLong(root.relativize(entry).toString().hashCode());
         try {
             return channel.tryLock(rangeIndex * BYTES_PER_ENTRY + offset, bytes, /* shared= */ false);
         } catch (OverlappingFileLockException e) {

@@ -143,9 +143,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> filesUnderTest, Bu
      */
     int checkSyntax(boolean hasSameBuildRules, String phase) throws IOException {
         List<String> environment = List.of(skipAllFilesExcept(filesUnderTest), "PAGETWIN_SYNTAX=1");
-        MakeOutput output = hasSameBuildRules
-                ? replayOrRunWholeMake(environment, phase)
-                : runWholeMake(environment, phase);
+        MakeOutput output =
+                hasSameBuildRules ? replayOrRunWholeMake(environment, phase) : runWholeMake(environment, phase);
         Set<String> parsedFiles = Set.copyOf(output.objectsWithExitStatus(MakeOutput.PARSED));
         return parsedFiles.size();
     }

@@ -31,8 +31,7 @@ final class DiffParser {
      * A line such as {@code index 1a2b3c4..5d6e7f8}, with the hashes of a file's old and new contents, neither of which
      * is that of an empty file. Hunks must follow such a line, whereas creating or deleting an empty file needs none.
      */
-    private static final Pattern INDEX_OF_NONEMPTY_FILE =
-            Pattern.compile("index (?!.*\\b(" + EMPTY_FILE_HASHES + "))");
+    private static final Pattern INDEX_OF_NONEMPTY_FILE = Pattern.compile("index (?!.*\\b(" + EMPTY_FILE_HASHES + "))");
 
     /** The lines with which a file's changed contents may begin. */
     private static final Pattern CONTENT_START =

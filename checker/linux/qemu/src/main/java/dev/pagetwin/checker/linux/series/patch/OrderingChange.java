@@ -67,7 +67,11 @@ public record OrderingChange(String path, String primitive) {
         /** Returns the ordering instructions in a word. The string {@code "dsb ish\nisb"} gives dsb and isb. */
         private static List<String> instructionsIn(String word) {
             String withoutEscapes = word.replaceAll("\\\\.", " ");
-            return INSTRUCTION.matcher(withoutEscapes).results().map(MatchResult::group).toList();
+            return INSTRUCTION
+                    .matcher(withoutEscapes)
+                    .results()
+                    .map(MatchResult::group)
+                    .toList();
         }
     }
 

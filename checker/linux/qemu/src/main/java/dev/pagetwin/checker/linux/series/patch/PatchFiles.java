@@ -29,6 +29,7 @@ import java.util.zip.GZIPInputStream;
 record PatchFiles(Git git, Notes notes) {
     /** The name of the file in which quilt lists the patches of a directory, in their order. */
     private static final String QUILT_SERIES = "series";
+
     private static final List<String> MAILDIR_SUBDIRECTORIES = List.of("cur", "new");
     private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
     private static final Pattern DIGITS = Pattern.compile("\\d+");
@@ -99,7 +100,8 @@ record PatchFiles(Git git, Notes notes) {
         Comparator<Path> byPaddedName = Comparator.comparing(PatchFiles::nameWithPaddedNumbers);
         try (Stream<Path> entries = Files.list(directory)) {
             // Names such as 01.patch and 1.patch are equal after padding, so the plain name decides between them.
-            return entries.sorted(byPaddedName.thenComparing(Comparator.naturalOrder())).toList();
+            return entries.sorted(byPaddedName.thenComparing(Comparator.naturalOrder()))
+                    .toList();
         }
     }
 
@@ -112,7 +114,8 @@ record PatchFiles(Git git, Notes notes) {
     private static List<Path> filesListedIn(Path quilt) throws IOException {
         List<Path> files = new ArrayList<>();
         // Unlike Files.readString, this does not fail on bytes that are not UTF-8.
-        List<String> lines = new String(Files.readAllBytes(quilt), UTF_8).lines().toList();
+        List<String> lines =
+                new String(Files.readAllBytes(quilt), UTF_8).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             // Strip a comment from # to the end of the line, and then a trailing -p1.
             String name = lines.get(i).replaceFirst("(^|\\s)#.*", "").strip().replaceFirst("\\s+-p1$", "");

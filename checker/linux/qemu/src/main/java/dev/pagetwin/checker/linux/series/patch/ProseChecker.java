@@ -206,7 +206,8 @@ final class ProseChecker {
         }
         // The line itself does not tell, so see whether its neighbours look like a hunk.
         boolean followsContext = lines.previous().matches(CONTEXT_LINE);
-        boolean isReplacedByNextLine = lines.current().startsWith("-") && lines.next().startsWith("+");
+        boolean isReplacedByNextLine =
+                lines.current().startsWith("-") && lines.next().startsWith("+");
         return followsContext || isReplacedByNextLine;
     }
 

@@ -78,7 +78,8 @@ final class Repository {
             return false;
         }
         Path topLevelEntry = tree.resolve(path.split("/")[0]);
-        return TreeFiles.isPartOfKernel(topLevelEntry) && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)));
+        return TreeFiles.isPartOfKernel(topLevelEntry)
+                && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)));
     }
 
     /**

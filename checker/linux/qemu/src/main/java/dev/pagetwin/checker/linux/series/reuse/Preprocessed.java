@@ -111,7 +111,8 @@ public final class Preprocessed {
                 piece.read(text);
                 // Only the text of a header is likely to come again. A piece that ends inside a declaration cannot be
                 // shared, since the next piece adds to that declaration.
-                boolean isCacheable = !piece.isInsideDeclaration() && piece.currentFile().endsWith(".h");
+                boolean isCacheable =
+                        !piece.isInsideDeclaration() && piece.currentFile().endsWith(".h");
                 if (isCacheable) {
                     cachedPieces.put(text, piece);
                 }

@@ -105,9 +105,10 @@ public final class KernelCexText {
         cex.finding().failure().rationale().forEach(line -> lines.addAll(wrap("  ", line)));
         if (!cex.finding().earlier().isEmpty()) {
             lines.add("");
-            lines.addAll(wrap(
-                    "",
-                    "Its programs run in one boot. Only the last one fails, and the number of a call refers to that one."));
+            lines.addAll(
+                    wrap(
+                            "",
+                            "Its programs run in one boot. Only the last one fails, and the number of a call refers to that one."));
         }
         lines.addAll(
                 List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));

@@ -29,11 +29,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class KernelMail {
     /** Matches a line of a counterexample. Any other text is taken as the rest of a line that a mailer has wrapped. */
-    private static final Pattern COUNTEREXAMPLE_LINE = Pattern.compile("---" // a separator
-            + "|\\|.*" // a line of the failure's details, which starts with "|"
-            + "|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*" // a field and its value
-            + "| *setup\\b.*" // the settings of a program
-            + "| *\\d+  .*"); // a numbered call
+    private static final Pattern COUNTEREXAMPLE_LINE = Pattern.compile(
+            "---" // a separator
+                    + "|\\|.*" // a line of the failure's details, which starts with "|"
+                    + "|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*" // a field and its value
+                    + "| *setup\\b.*" // the settings of a program
+                    + "| *\\d+  .*"); // a numbered call
 
     /** Matches a blank line, a signature separator of dashes, or a code fence of backticks. */
     private static final String END_OF_BLOCK = "-*|`+";

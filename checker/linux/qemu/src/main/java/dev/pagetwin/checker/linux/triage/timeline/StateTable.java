@@ -17,9 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>{@link StateTableReader} makes the table, and {@link DifferenceText} says in words where the two kernels differ.
  *
- * @param rowsByLastCall the rows of each step. The key is the number of the step's last call, counted from 1. A step has rows
- *     only for the pages that it has changed, but the last step has rows for all pages in use. A step that was not read
- *     is missing.
+ * @param rowsByLastCall the rows of each step. The key is the number of the step's last call, counted from 1. A step
+ *     has rows only for the pages that it has changed, but the last step has rows for all pages in use. A step that was
+ *     not read is missing.
  * @param hasBase whether there is a base to compare with
  * @param isPartial whether the program is too large to read every page after every step
  * @param whereReadingStopped a sentence such as "The base could not be read from call 5 on."; empty if both kernels
@@ -65,7 +65,11 @@ public record StateTable(
      *     had run before that snapshot; otherwise 0
      */
     public static StateTable read(
-            Finding finding, int callsBeforeSnapshot, InspectedKernel tested, @Nullable InspectedKernel base, Stop stop) {
+            Finding finding,
+            int callsBeforeSnapshot,
+            InspectedKernel tested,
+            @Nullable InspectedKernel base,
+            Stop stop) {
         return StateTableReader.read(finding, callsBeforeSnapshot, tested, base, stop);
     }
 

@@ -41,7 +41,11 @@ final class StateTableReader {
      *     had run before that snapshot; otherwise 0
      */
     static StateTable read(
-            Finding finding, int callsBeforeSnapshot, InspectedKernel tested, @Nullable InspectedKernel base, Stop stop) {
+            Finding finding,
+            int callsBeforeSnapshot,
+            InspectedKernel tested,
+            @Nullable InspectedKernel base,
+            Stop stop) {
         ReadingPlan plan = ReadingPlan.of(finding);
         Failure failure = finding.failure();
         int stallingCall = failure.kind() == Failure.Kind.STALL ? failure.call() : TimelineReader.NO_STALL;

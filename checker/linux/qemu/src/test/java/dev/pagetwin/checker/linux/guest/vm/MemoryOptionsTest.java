@@ -8,7 +8,9 @@ import org.junit.jupiter.api.Test;
 class MemoryOptionsTest {
     @Test
     void theDefaultConfigNeedsNoParameter() {
-        assertThat(MemoryOptions.of(KernelConfig.defaultFragment()).withCmaAtLeast(96).parameters(96))
+        assertThat(MemoryOptions.of(KernelConfig.defaultFragment())
+                        .withCmaAtLeast(96)
+                        .parameters(96))
                 .isEmpty();
     }
 

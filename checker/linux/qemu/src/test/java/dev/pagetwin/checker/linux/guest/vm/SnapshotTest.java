@@ -62,11 +62,8 @@ public class SnapshotTest {
         List<Object> parts =
                 new ArrayList<>(List.of(trace.end(), trace.instructionCount(), trace.coverage(), trace.console()));
         for (int call = 0; call <= RACE.calls().size(); call++) {
-            parts.addAll(
-                    Arrays.asList(
-                            trace.completion(call),
-                            Arrays.toString(trace.pageTables(call)),
-                            trace.preemptionPoints(call)));
+            parts.addAll(Arrays.asList(
+                    trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.preemptionPoints(call)));
         }
         return parts;
     }

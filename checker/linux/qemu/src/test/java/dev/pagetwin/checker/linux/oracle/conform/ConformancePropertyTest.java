@@ -198,7 +198,8 @@ class ConformancePropertyTest {
         Litmus test = random.parsed();
         DesignColumn model = onModel(test);
         return CaseResult.RELEASES.stream()
-                .allMatch(release -> model.allowedOutcomes(test.cases().get(0), release).size() == 1);
+                .allMatch(release ->
+                        model.allowedOutcomes(test.cases().get(0), release).size() == 1);
     }
 
     /** The property must fail, and jqwik must shrink the failure. */

@@ -71,7 +71,8 @@ class HiddenChoicesTest {
                 Runner runner = new Runner(guests)) {
             runner.run(Program.parse("setup pages=2 mglru=yes; mmap len=2; store len=2 data=1; reclaim len=1"));
 
-            assertThat(new EventCounts(runner.vm()).happenedInVmstat("pgscan_anon")).isTrue();
+            assertThat(new EventCounts(runner.vm()).happenedInVmstat("pgscan_anon"))
+                    .isTrue();
             assertThat(runner.readFile("/sys/kernel/mm/transparent_hugepage/khugepaged/defrag")
                             .allText())
                     .isEqualTo("1\n");

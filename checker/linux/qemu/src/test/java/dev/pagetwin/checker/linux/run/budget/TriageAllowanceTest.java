@@ -10,10 +10,12 @@ class TriageAllowanceTest {
     @Test
     void aBugOfTheBaseDoesNotUseUpTheDefaultSearch() {
         TriageAllowance allowance = new TriageAllowance(Budget.DEFAULT);
-        assertThat(allowance.payAndReturnUnpaidSteps(100, /* runHasFailed= */ true)).isEqualTo(100);
+        assertThat(allowance.payAndReturnUnpaidSteps(100, /* runHasFailed= */ true))
+                .isEqualTo(100);
         assertThat(allowance.payAndReturnUnpaidSteps(SearchBudget.FOR_PATCH.extended() - 40, /* runHasFailed= */ false))
                 .isZero();
-        assertThat(allowance.payAndReturnUnpaidSteps(100, /* runHasFailed= */ false)).isEqualTo(60);
+        assertThat(allowance.payAndReturnUnpaidSteps(100, /* runHasFailed= */ false))
+                .isEqualTo(60);
         assertThat(new TriageAllowance(new Budget(null, 500L)).payAndReturnUnpaidSteps(100, /* runHasFailed= */ false))
                 .isEqualTo(100);
     }

@@ -11,7 +11,8 @@ class BudgetsTest {
     @Test
     void stepsBoundAllSearchesTogether() {
         Budgets budgets = new Budgets(new Budget(null, 6000L), EnumSet.allOf(Purpose.class));
-        long deleted = budgets.forSearchOfUnreachedCode(Purpose.DELETED_LINES, 2).steps()
+        long deleted = budgets.forSearchOfUnreachedCode(Purpose.DELETED_LINES, 2)
+                        .steps()
                 + budgets.forSearchFromKnownCalls(Purpose.DELETED_LINES, 2).steps();
         assertThat(budgets.forFirstSearch().steps()
                         + deleted

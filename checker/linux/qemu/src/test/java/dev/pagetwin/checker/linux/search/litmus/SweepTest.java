@@ -146,8 +146,7 @@ class SweepTest {
                 .containsExactly("only on the base, " + note);
         assertThat(whole.results().detourNotesThatDifferFrom(split.results()))
                 .containsExactly("not on the base, " + note);
-        assertThat(split.results().detourNotesThatDifferFrom(split.results()))
-                .isEmpty();
+        assertThat(split.results().detourNotesThatDifferFrom(split.results())).isEmpty();
     }
 
     @ParameterizedTest

@@ -50,7 +50,8 @@ public class StartStatesTest {
         Stream<List<Value>> triples = pairs.stream()
                 .flatMap(StartStatesTest::extended)
                 .filter(triple -> triple.stream()
-                        .allMatch(value -> Dimension.ALL.get(value.dimensionIndex()).describesPage()));
+                        .allMatch(value ->
+                                Dimension.ALL.get(value.dimensionIndex()).describesPage()));
         assertThat(Stream.concat(pairs.stream(), triples))
                 .filteredOn(values -> !covered(values) && VALID.nearestWith(StartState.DEFAULT, values) != null)
                 .isEmpty();

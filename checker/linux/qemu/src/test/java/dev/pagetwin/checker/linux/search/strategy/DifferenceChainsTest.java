@@ -81,7 +81,8 @@ class DifferenceChainsTest {
         assertThat(search.comparison().changes()).isEmpty();
         assertThat(search.corpus.differingStates().causes())
                 .singleElement()
-                .satisfies(cause -> assertThat(cause.differingProperties()).containsExactly("+no saved tags", "-saved tags"));
+                .satisfies(cause ->
+                        assertThat(cause.differingProperties()).containsExactly("+no saved tags", "-saved tags"));
         assertThat(search.corpus.changesBehaviour()).isTrue();
     }
 
@@ -108,7 +109,8 @@ class DifferenceChainsTest {
     @Test
     void aChangedCounterGetsOneTurn() {
         FakeSearch search = follow(differing("count made_up on madvise.cold", ""), FakeSearch.AMPLE);
-        assertThat(search.corpus.differingStates().statistics().countStatesWithFurtherCall()).isOne();
+        assertThat(search.corpus.differingStates().statistics().countStatesWithFurtherCall())
+                .isOne();
         assertThat(search.corpus.differingStates().statistics().longestChain()).isOne();
     }
 

@@ -218,7 +218,8 @@ class RebuildTest {
 
     @Test
     void theArchitecturesOwnFilesAreOnlyCompiledUnlessABuildRunsThem() {
-        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c")).allMatch(SeriesVersions::isOnlyKernelCode);
+        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c"))
+                .allMatch(SeriesVersions::isOnlyKernelCode);
         assertThat(List.of(
                         "arch/arm64/kernel/asm-offsets.c",
                         "arch/arm64/kernel/pi/relacheck.c",

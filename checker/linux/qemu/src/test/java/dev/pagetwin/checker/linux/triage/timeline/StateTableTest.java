@@ -94,7 +94,8 @@ class StateTableTest {
 
     @Test
     void aRaceIsReadAfterAllItsCalls() {
-        assertThat(table("setup; mmap; store race=1; load; read", "").rowsByLastCall()).containsOnlyKeys(1, 3, 4);
+        assertThat(table("setup; mmap; store race=1; load; read", "").rowsByLastCall())
+                .containsOnlyKeys(1, 3, 4);
     }
 
     @Test

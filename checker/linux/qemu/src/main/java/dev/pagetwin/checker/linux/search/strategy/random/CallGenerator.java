@@ -22,8 +22,8 @@ import java.util.Set;
  */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
     /**
-     * The arguments that {@link #drawCallOn} does not draw. The first three are the range, which the caller gives. The others,
-     * such as the timing of a race, keep their defaults here.
+     * The arguments that {@link #drawCallOn} does not draw. The first three are the range, which the caller gives. The
+     * others, such as the timing of a race, keep their defaults here.
      */
     private static final Set<Arg> NOT_DRAWN = Set.of(
             Arg.MM,

@@ -105,7 +105,8 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
             // Other programs ran before this one in the same boot, and may have affected its outcome. So an apparent
             // regression is confirmed by running the program again alone.
             boolean seemsToRegress = Regression.findBetween(unpatched, outcome) != null;
-            Outcome patched = seemsToRegress ? worker.tested().forgetPrefixAndGetRunner().run(program) : outcome;
+            Outcome patched =
+                    seemsToRegress ? worker.tested().forgetPrefixAndGetRunner().run(program) : outcome;
             worker.reportFailures(/* earlier= */ List.of(), patched, /* theirs= */ null);
             worker.checkForRegression(patched, unpatched);
         }

@@ -52,8 +52,8 @@ record LargeGuestPrograms(Capabilities kernel, ValidStartStates validStartStates
         }
         Call largerSetup = resize.apply(small.program().setup());
         // An AddressSpace models the effect of calls. Model the same calls again, after the new setup call.
-        AddressSpace large =
-                small.rebuiltWith(largerSetup, small.programFollowedBy(furtherCalls).calls());
+        AddressSpace large = small.rebuiltWith(
+                largerSetup, small.programFollowedBy(furtherCalls).calls());
         return large == null ? null : large.programFollowedBy(large.readBackCalls());
     }
 }

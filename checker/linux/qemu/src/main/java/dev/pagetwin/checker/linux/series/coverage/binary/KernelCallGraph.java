@@ -133,8 +133,8 @@ public final class KernelCallGraph {
         for (long pc = start; pc < end; pc += A64.INSTRUCTION_BYTES) {
             int word = image.getInt((int) (pc - imageStart));
             if (A64.isDirectBranch(word)) {
-                Node callee =
-                        at(Trace.instructionNumber(pc) + A64.branchDistance(word)).orElse(null);
+                Node callee = at(Trace.instructionNumber(pc) + A64.branchDistance(word))
+                        .orElse(null);
                 if (callee != null && callee != function) {
                     callee.callers.add(function);
                 }

@@ -30,6 +30,7 @@ public record KnobDeclaration(Kind kind, String name, int line, List<String> wor
     private static final Pattern SYSFS = Pattern.compile("\\w*_ATTR(_ADMIN)?(_R[OW]|_WO)?(_MODE)?");
     /** The calls that create a debugfs file, such as {@code debugfs_create_u32}. */
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
+
     private static final Pattern MODULE_PARAMETER =
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
     /** The calls that create a proc file. {@code REG} and {@code ONE} are the macros for the files in /proc/PID. */

@@ -29,7 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     in one Kconfig choice, the last wins
  * @param isFullConfig whether the user gave a whole .config and not a fragment
  */
-public record ConfigRequest(String nameForMessages, Map<String, String> userValues, boolean isFullConfig, DebugOptions debug) {
+public record ConfigRequest(
+        String nameForMessages, Map<String, String> userValues, boolean isFullConfig, DebugOptions debug) {
     /** {@code --config android} selects pagetwin's Android fragment. A file of that name needs {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
@@ -149,7 +150,8 @@ public record ConfigRequest(String nameForMessages, Map<String, String> userValu
         // gives the partition parsers a prompt, so that they are left out.
         values.put("CONFIG_PARTITION_ADVANCED", "y");
         // The default config has 39-bit virtual addresses, which exist only with 4K pages.
-        if ("y".equals(userValues.get("CONFIG_ARM64_16K_PAGES")) || "y".equals(userValues.get("CONFIG_ARM64_64K_PAGES"))) {
+        if ("y".equals(userValues.get("CONFIG_ARM64_16K_PAGES"))
+                || "y".equals(userValues.get("CONFIG_ARM64_64K_PAGES"))) {
             values.remove("CONFIG_ARM64_VA_BITS_39");
             values.put("CONFIG_ARM64_VA_BITS_48", "y");
         }

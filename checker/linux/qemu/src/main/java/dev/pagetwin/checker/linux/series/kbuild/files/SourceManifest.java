@@ -119,7 +119,9 @@ public final class SourceManifest {
                 paths.add(path);
             }
         });
-        entryByPath.keySet().stream().filter(path -> !digestByPath.containsKey(path)).forEach(paths::add);
+        entryByPath.keySet().stream()
+                .filter(path -> !digestByPath.containsKey(path))
+                .forEach(paths::add);
         return paths;
     }
 }

@@ -61,7 +61,10 @@ public final class TreeListing {
         List<String> command = new ArrayList<>(List.of("find", "-H"));
         // Search only those entries of the top directory that belong to the kernel, and not patches or reports.
         try (Stream<Path> top = Files.list(tree)) {
-            top.filter(TreeFiles::isPartOfKernel).map(Directories::name).sorted().forEach(command::add);
+            top.filter(TreeFiles::isPartOfKernel)
+                    .map(Directories::name)
+                    .sorted()
+                    .forEach(command::add);
         }
         // Do not enter hidden directories, or those of generated headers.
         String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
