@@ -12,15 +12,13 @@ import java.util.List;
  *
  * <p>A contpte block is an aligned run of PTEs with arm64's contiguous bit, PTE_CONT. To <i>unfold</i> the block is to
  * clear that bit. Hardware may set young (the access flag) or dirty in any PTE of the block, so the kernel must gather
- * these bits from all of them. A <i>word</i> is one raw PTE, without the gathered bits.
+ * these bits from all of them. A <i>word</i> is one raw PTE, without the gathered bits. To <i>age</i> a PTE is to clear
+ * its young bit. Reclaim does that in {@code folio_referenced}, so the ids of those bugs begin with "reference".
  *
  * <p>The arguments of {@code contpteBug} are the bug's id, the name of the small machine on which a search finds it,
  * and the property that it violates. {@code AGREEMENT} means any difference from the specification. The faulty code
  * follows, as a subclass of the page tables of the implementation's kernel {@code k}. A PTE is addressed by its
  * process, {@code mm}, and its virtual page number, {@code va}. See {@link BugBuilder}.
- *
- * <p>One conceivable bug is left out: clearing a block could report the gathered bits for its first PTE only. That
- * would do no harm, since the folio ends up in the same state.
  */
 final class ContpteAgeBugs {
     private ContpteAgeBugs() {}
@@ -32,7 +30,7 @@ final class ContpteAgeBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean hasFlag(int flags, int flag) {
-                            // The bug is "|" for "&", so that every flag seems to be requested.
+                            // The bug is "|" for "&". So a request to clear young also counts as one to clear dirty.
                             return (flags | flag) != 0;
                         }
                     }),
@@ -63,9 +61,9 @@ final class ContpteAgeBugs {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
                             // The result should be pte plus the young and dirty bits of the block. Add only dirty.
-                            long withFlagsOfBlock = super.clearBlock(mm, first, pte);
-                            long withoutYoung = PteCodec.mkOld(withFlagsOfBlock);
-                            return PteCodec.withFlagsOf(pte, withoutYoung);
+                            long youngAndDirtyOfBlock = super.clearBlock(mm, first, pte);
+                            long dirtyOfBlock = PteCodec.mkOld(youngAndDirtyOfBlock);
+                            return PteCodec.withFlagsOf(pte, dirtyOfBlock);
                         }
                     }),
             // ptep_get misses an access flag set elsewhere in the contpte block.
@@ -84,7 +82,7 @@ final class ContpteAgeBugs {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
                             // Age only the first PTE of the block.
-                            int first = va & -k.geometry.cont();
+                            int first = blockStart(va);
                             write(mm, first, PteCodec.mkOld(readRaw(mm, first)));
                         }
                     }),
@@ -110,15 +108,18 @@ final class ContpteAgeBugs {
                             write(mm, va, PteCodec.mkOld(withoutCont));
                         }
                     }),
-            // A batched clear returns the first PTE as it was before the clear.
+            // Clearing a batch of PTEs loses the dirty bit of a store that races with it.
             contpteBug("batch-clear-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public long getAndClearAll(int mm, int va, int count) {
-                            // This misses a dirty bit that a racing store sets during the clear.
+                            // Each PTE should be read and cleared in one atomic exchange. Here the read comes first.
                             long pteBeforeClear = PteCodec.withoutCont(get(mm, va));
                             super.getAndClearAll(mm, va, count);
                             return pteBeforeClear;
                         }
                     }));
+
+    // Not listed: clearing a block reports the gathered bits for its first PTE only. That would do no harm, since the
+    // folio ends up in the same state.
 }

@@ -31,7 +31,8 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean mapsLastFrameOfBlock(long pte) {
-                            // This should check that the PTE maps the last frame of an aligned group.
+                            // A fold starts from the block's last PTE. With 16 PTEs in a block, this should check for
+                            // frame 15, 31, ..., so that the first PTE maps frame 0, 16, ...
                             return true;
                         }
                     }),
@@ -57,8 +58,9 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean matches(long word, long expected) {
-                            // Give the PTE the expected memory type first, so that the types always match.
-                            return super.matches(PteCodec.withAttrOf(word, expected), expected);
+                            // The memory types (tagged or not) should be compared too. This hides any difference.
+                            long wordWithExpectedType = PteCodec.withAttrOf(word, expected);
+                            return super.matches(wordWithExpectedType, expected);
                         }
                     }),
             // PROT_NONE PTEs are folded into a contpte block.
@@ -78,12 +80,13 @@ final class ContpteBugs {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
                             // The result should be pte plus the young and dirty bits of the block. Add only young.
-                            long withFlagsOfBlock = super.clearBlock(mm, first, pte);
-                            long withoutDirty = PteCodec.clean(withFlagsOfBlock);
-                            return PteCodec.withFlagsOf(pte, withoutDirty);
+                            long youngAndDirtyOfBlock = super.clearBlock(mm, first, pte);
+                            long youngOfBlock = PteCodec.clean(youngAndDirtyOfBlock);
+                            return PteCodec.withFlagsOf(pte, youngOfBlock);
                         }
                     }),
-            // A contpte unfold skips the TLB flush.
+            // A contpte unfold skips the TLB flush. That is allowed only on a CPU that tolerates TLB entries of two
+            // sizes for one address.
             contpteBug("convert-forgets-flush", "contpte+zap", "BreakBeforeMake")
                     .withOrigin("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -96,7 +99,7 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
-                            // Flush all PTEs of the block, but only in the TLBs of CPUs.
+                            // In the model, to report a flush is to perform it. This one reaches only the CPUs.
                             reportFlush(mm, first, /* count= */ ptesPerContBlock(), /* devices= */ false);
                         }
                     }),
@@ -156,9 +159,9 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long wrprotected(long word) {
-                            // Hardware marks a PTE dirty by clearing PTE_RDONLY. Setting it again loses that mark.
-                            long withRdonly = PteCodec.softwareOnly(word);
-                            return super.wrprotected(withRdonly);
+                            // Hardware marks a PTE dirty by clearing PTE_RDONLY. The correct method saves that mark in
+                            // the software dirty bit. Setting PTE_RDONLY beforehand loses it.
+                            return super.wrprotected(withRdonlySet(word));
                         }
                     }),
             // fork write-protects only one PTE of a contpte block.
@@ -172,9 +175,8 @@ final class ContpteBugs {
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long withoutCopiedCont(long pte) {
-                            // softwareOnly sets PTE_RDONLY, and leaves only the software dirty bit.
-                            long withRdonly = PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte;
-                            return super.withoutCopiedCont(withRdonly);
+                            // This method prepares a PTE that is about to be written, so the bug is planted here.
+                            return super.withoutCopiedCont(PteCodec.isPresent(pte) ? withRdonlySet(pte) : pte);
                         }
                     }),
             // Dirtying a contpte block leaves a stale read-only TLB entry.
@@ -188,4 +190,9 @@ final class ContpteBugs {
             contpteBug("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")
                     .withOrigin("v1 and v2 of " + PatchSubjects.CONTPTE)
                     .inDesign(ContpteDesign.V2));
+
+    /** Sets PTE_RDONLY. The PTE is then clean for hardware, and keeps only its software dirty bit. */
+    private static long withRdonlySet(long pte) {
+        return PteCodec.softwareOnly(pte);
+    }
 }

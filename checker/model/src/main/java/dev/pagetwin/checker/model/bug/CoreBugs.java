@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -120,7 +120,7 @@ final class CoreBugs {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
                             super.replace(mm, va, pte, from, to);
-                            // Take a reference that nobody drops.
+                            // folio_get(): take a reference that nobody drops.
                             k.frames.get(from);
                         }
                     }),
@@ -170,8 +170,9 @@ final class CoreBugs {
                     .replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
-                            // The correct method only tests whether the swap count is positive.
-                            if (k.swap.count(slot) > 0) {
+                            // The correct method is a plain query. This one frees a slot that has users, and then
+                            // denies that it has any.
+                            if (super.hasUsers(slot)) {
                                 k.swap.setFree(slot);
                             }
                             return false;
@@ -192,6 +193,7 @@ final class CoreBugs {
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected boolean hasExtraReference(int pfn, boolean busy) {
+                            // Ignore both the refcount and "busy", which simulates a brief reference by another thread.
                             return false;
                         }
                     }),

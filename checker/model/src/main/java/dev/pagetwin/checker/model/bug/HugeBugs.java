@@ -14,7 +14,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates.
@@ -54,7 +54,8 @@ final class HugeBugs {
                         protected boolean hasSingleOwner(int pfn) {
                             // The swap cache holds a reference for each page of the THP. The correct method also
                             // requires swap counts of 0.
-                            int swapCacheReferences = k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0;
+                            int pagesPerThp = 1 << k.geometry.order();
+                            int swapCacheReferences = k.frames.inSwapCache(pfn) ? pagesPerThp : 0;
                             return k.frames.refcount(pfn) == 1 + swapCacheReferences;
                         }
                     }),
@@ -110,8 +111,9 @@ final class HugeBugs {
                             if (!PteCodec.isMigration(pte)) {
                                 return pte;
                             }
-                            return PteCodec.migration(
-                                    PteCodec.migrationPfn(pte), PteCodec.MIGRATION_WRITE, PteCodec.migrationDirty(pte));
+                            int pfn = PteCodec.migrationPfn(pte);
+                            boolean dirty = PteCodec.migrationDirty(pte);
+                            return PteCodec.migration(pfn, PteCodec.MIGRATION_WRITE, dirty);
                         }
                     }),
             // mremap leaves the old address range marked as PMD-mapped.
@@ -127,15 +129,16 @@ final class HugeBugs {
             mteBug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected void splitHuge(int mm, int va, int len, int size, int to) {
+                        protected void splitHuge(int mm, int va, int oldLen, int newLen, int to) {
                             // The correct method splits only the PMDs that cannot move whole.
-                            super.splitHuge(mm, va, len, size, to);
+                            super.splitHuge(mm, va, oldLen, newLen, to);
                             if (k.mms.isPmdMapped(mm, va)) {
                                 k.pmd.splitPmd(mm, va);
                             }
                         }
                     }),
-            // mprotect loses the dirty bit of a THP written after MADV_FREE.
+            // mprotect loses the dirty bit of a THP written after MADV_FREE. Reclaim then discards the THP, which
+            // leaves an empty entry where the program expects its data.
             mteBugInResults("large", "pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
                     .withOrigin(
                             "fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")

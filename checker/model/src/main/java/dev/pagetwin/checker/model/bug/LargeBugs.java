@@ -18,13 +18,10 @@ import java.util.List;
 /**
  * Bugs in large folios. Most of them skip some pages in work that must be done for each page.
  *
- * <p>The list omits one possible bug: after a failed tag save, the rollback forgets to erase the first page's saved
- * tags. Nobody would read those stale tags, because the page itself holds its tags for as long as its slot is in use.
- *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -52,16 +49,16 @@ final class LargeBugs {
                             return super.prepareToSwapFolio(head, slot, leadingTaggedPages);
                         }
                     }),
-            // An off-by-one rollback of a failed tag save erases other slots' tags.
+            // Saving the tags of a folio's first page fails, and the rollback erases the tags of earlier slots.
             mteBug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
                     .withOrigin("RFC v2 of " + PatchSubjects.LARGE_FOLIO_SWAP)
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        public void rollBack(int slot, int saved) {
-                            // The loop should erase the tags of the slots from slot + saved - 1 down to slot. Its bug
-                            // is "i != 0" for "i >= 0": if saved is 0, i starts at -1, and runs on into earlier slots.
-                            for (int i = saved - 1; i != 0 && slot + i >= 0; i--) {
-                                swapInvalidatePage(slot + i);
+                        public void rollBack(int firstSlot, int pagesSaved) {
+                            // The bug is "i != 0" for "i >= 0". If no page was saved, i starts at -1 and never reaches
+                            // 0. A folio at slot 4 then erases slots 3, 2, 1 and 0, which are not its own.
+                            for (int i = pagesSaved - 1; i != 0 && firstSlot + i >= 0; i--) {
+                                swapInvalidatePage(firstSlot + i);
                             }
                         }
                     }),
@@ -91,19 +88,20 @@ final class LargeBugs {
                         @Override
                         protected boolean hasUsers(int slot) {
                             // This is called for each slot of the folio. Only the head page's slot is really tested.
-                            int head = k.frames.head(k.swap.cachedAt(slot));
-                            boolean isFirstSlot = k.frames.slot(head) == slot;
+                            int cachedPage = k.swap.cachedAt(slot);
+                            int headPage = k.frames.head(cachedPage);
+                            boolean isFirstSlot = k.frames.slot(headPage) == slot;
                             return isFirstSlot && super.hasUsers(slot);
                         }
                     }),
-            // A folio split loses the tags of the tail pages.
+            // A folio split loses the tags of the tail pages, each of which becomes the head of a new folio.
             mteBug("large", "split-forgets-tail-flag", "swap+split", "NoLostTags")
                     .withOrigin("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
-                        protected void copyFlagsToNewHead(int tail, int head) {
-                            super.copyFlagsToNewHead(tail, head);
-                            k.frames.clearTagFlags(tail);
+                        protected void copyFlagsToNewHead(int newHead, int oldHead) {
+                            super.copyFlagsToNewHead(newHead, oldHead);
+                            k.frames.clearTagFlags(newHead);
                         }
                     }),
             // Splitting a partly tagged folio loses its tags.
@@ -111,26 +109,26 @@ final class LargeBugs {
                     .withOrigin("reproduces on Linux 6.1, 6.12 and 7.2")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
-                        protected void copyFlagsToNewHead(int tail, int head) {
-                            super.copyFlagsToNewHead(tail, head);
-                            // Copy the head's PG_mte_tagged to the tail, which should keep its own flag.
-                            if (k.frames.tagged(head)) {
-                                k.frames.setTagged(tail);
+                        protected void copyFlagsToNewHead(int newHead, int oldHead) {
+                            super.copyFlagsToNewHead(newHead, oldHead);
+                            // Each page should keep its own PG_mte_tagged. Here it gets that of the old head.
+                            if (k.frames.tagged(oldHead)) {
+                                k.frames.setTagged(newHead);
                             } else {
-                                k.frames.clearTagFlags(tail);
+                                k.frames.clearTagFlags(newHead);
                             }
                         }
                     }),
-            // An untagged head page's PG_mte_tagged is copied to the new heads, when a folio splits into smaller ones.
+            // Like the previous bug, but only when the new folios are still large. If pages 0 to 3 split into two
+            // folios, and page 0 is untagged, then page 2 loses its tags.
             mteBug("large", "split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
                     .withOrigin("reproduces on Linux 6.12 and 7.3")
                     .replacing(Split.class, k -> new Split(k) {
                         @Override
-                        protected void copyFlagsToNewHead(int tail, int head) {
-                            super.copyFlagsToNewHead(tail, head);
-                            boolean isHeadOfNewLargeFolio = k.frames.large(tail);
-                            if (isHeadOfNewLargeFolio && !k.frames.tagged(head)) {
-                                k.frames.clearTagFlags(tail);
+                        protected void copyFlagsToNewHead(int newHead, int oldHead) {
+                            super.copyFlagsToNewHead(newHead, oldHead);
+                            if (k.frames.large(newHead) && !k.frames.tagged(oldHead)) {
+                                k.frames.clearTagFlags(newHead);
                             }
                         }
                     }),
@@ -147,7 +145,8 @@ final class LargeBugs {
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {
-                            if (k.frames.head(from) == from) {
+                            boolean isHeadPage = k.frames.head(from) == from;
+                            if (isHeadPage) {
                                 super.copyTags(to, from);
                             }
                         }
@@ -206,4 +205,7 @@ final class LargeBugs {
                             return false;
                         }
                     }));
+
+    // Not listed: after a failed tag save, the rollback forgets to erase the first page's saved tags. Nobody would read
+    // those stale tags, because the page itself holds its tags for as long as its slot is in use.
 }

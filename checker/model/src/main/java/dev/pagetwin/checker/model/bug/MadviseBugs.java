@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -97,9 +97,9 @@ final class MadviseBugs {
                     .replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
-                            // The bug skips the mapcount test for a clean page outside the swap cache.
-                            boolean checksMapcount = k.frames.inSwapCache(pfn) || k.frames.dirty(pfn);
-                            return !checksMapcount || super.mappedOnce(pfn);
+                            boolean isCleanAndUncached = !k.frames.inSwapCache(pfn) && !k.frames.dirty(pfn);
+                            // The bug: such a page counts as mapped once, whatever its mapcount.
+                            return isCleanAndUncached || super.mappedOnce(pfn);
                         }
                     }),
             // MADV_FREE skips a page that is in the swap cache.

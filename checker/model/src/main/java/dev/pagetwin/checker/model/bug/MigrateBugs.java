@@ -21,7 +21,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -41,8 +41,8 @@ final class MigrateBugs {
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long isolate(int page) {
-                            // isolated() returns null if the folio is isolated with this lock, and otherwise an error.
-                            boolean isHeldByReclaim = k.guards.requireIsolatedBy(page, FolioLock.RECLAIM) == null;
+                            boolean isHeldByReclaim =
+                                    !k.frames.isFree(page) && k.frames.lock(page) == FolioLock.RECLAIM;
                             if (isHeldByReclaim) {
                                 k.frames.setLock(k.frames.head(page), FolioLock.NONE);
                             }

@@ -5,6 +5,7 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.vma.Mremap;
 import java.util.List;
 
@@ -14,7 +15,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -34,7 +35,7 @@ final class MremapBugs {
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected int nextToMove(int mm, int from, int last) {
-                            // This finds present PTEs and migration entries, but no swap entries.
+                            // Only present PTEs and migration entries point to a page, so this misses swap entries.
                             return k.mms.firstWithPage(mm, from, last);
                         }
                     }),
@@ -46,31 +47,27 @@ final class MremapBugs {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
                     }),
-            // mremap does not unmap its destination.
+            // Before it moves anything, mremap must zap its destination, and the tail that it cuts off. This one does
+            // not zap the destination.
             mteBug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT)
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected int firstPopulatedToClear(int mm) {
-                            // This method finds the next PTE that mremap must zap, either in the destination or in the
-                            // tail that it cuts off. NO_VPN means that no such PTE is left.
                             int va = super.firstPopulatedToClear(mm);
-                            // k.calls holds the arguments of the mremap in progress.
-                            int newStart = k.calls.mremapDestination(mm);
-                            boolean isInDestination = va >= newStart && va < newStart + k.calls.mremapNewLength(mm);
-                            return isInDestination ? Ids.NO_VPN : va;
+                            // NO_VPN means that nothing is left to zap.
+                            return isInDestination(k, mm, va) ? Ids.NO_VPN : va;
                         }
                     }),
             // A shrinking mremap leaves PTEs outside any VMA.
-            mteBug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).replacing(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected int firstPopulatedToClear(int mm) {
+            mteBug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT)
                     // The reverse of the previous bug: zap the destination, but not the tail.
-                    int va = super.firstPopulatedToClear(mm);
-                    int newStart = k.calls.mremapDestination(mm);
-                    boolean isInDestination = va >= newStart && va < newStart + k.calls.mremapNewLength(mm);
-                    return isInDestination ? va : Ids.NO_VPN;
-                }
-            }),
+                    .replacing(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected int firstPopulatedToClear(int mm) {
+                            int va = super.firstPopulatedToClear(mm);
+                            return isInDestination(k, mm, va) ? va : Ids.NO_VPN;
+                        }
+                    }),
             // A failed mremap leaves both VMAs mapped.
             mteBug("vma", "mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
                     .replacing(Mremap.class, k -> new Mremap(k) {
@@ -108,4 +105,10 @@ final class MremapBugs {
                             }
                         }
                     }));
+
+    /** Whether {@code va} lies in the destination of the mremap that the process {@code mm} is executing. */
+    private static boolean isInDestination(Core k, int mm, int va) {
+        int newStart = k.calls.mremapDestination(mm);
+        return va >= newStart && va < newStart + k.calls.mremapNewLength(mm);
+    }
 }

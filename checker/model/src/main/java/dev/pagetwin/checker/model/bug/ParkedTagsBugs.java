@@ -13,6 +13,7 @@ import java.util.List;
  * Bugs in <i>parking</i> tags. With dynamic tag storage, the RAM for a page's tags may hold other data until the kernel
  * reserves it. Swap-in or migration can bring tags for a page before that reservation. The kernel then parks the tags:
  * {@code parkTags} keeps them under the page's PFN, and {@code restoreParkedTags} writes them after the reservation.
+ * {@link TagStorage} has both methods, and {@code k.storage} is its instance in the kernel.
  *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
@@ -68,17 +69,17 @@ final class ParkedTagsBugs {
             tagStorageBug("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(TagStorage.class, WritesInsteadOfParking::new),
-            // A page is marked as having tag storage, but its parked tags are not restored.
+            // A page gets the flag that says it has tag storage, but its parked tags are not restored.
             tagStorageBug("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
                     .withOrigin("review of RFC v2 of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void restoreParkedTags(@PfnNo int pfn) {}
                     }),
-            // Parked tags are restored before the page is marked as having tag storage.
+            // Parked tags are restored before the page gets that flag.
             tagStorageBug("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             for (int pfn = head; pfn < head + pages; pfn++) {
@@ -90,14 +91,14 @@ final class ParkedTagsBugs {
             // Tags are silently lost when parking them fails.
             tagStorageBug("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
                     .withOrigin("derived from RFC v2 and v3 of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         public void parkTags(@PfnNo int pfn, byte[] tags) {}
                     }),
             // Parking tags can sleep under the page table lock.
             tagStorageBug("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
                     .withOrigin("review of RFC v3 of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         public void parkTags(@PfnNo int pfn, byte[] tags) {
                             mightSleep();
@@ -106,15 +107,15 @@ final class ParkedTagsBugs {
                     }),
             // Parked tags are not freed with their page.
             tagStorageBug("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void freeParkedTags(@PfnNo int pfn) {}
                     }));
 
     /** Writes the tags to the page instead of parking them, although the page's tag storage is not reserved. */
-    private static final class WritesInsteadOfParking extends TagStorage {
+    private static final class WritesInsteadOfParking extends CorrectTagStorage {
         WritesInsteadOfParking(Core k) {
-            super(k.geometry, k.tuning.claim(), k.frames);
+            super(k);
         }
 
         @Override

@@ -18,7 +18,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -52,7 +52,7 @@ final class PinBugs {
             mteBug("fork", "fork-keeps-exclusive-swap-entry", "swap+fork", "ExclusivePageHasOneOwner")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected void setParentPte(int mm, int va, long shared) {}
+                        protected void setParentPte(int mm, int va, long nonExclusiveEntry) {}
                     }),
             // fork copies a pinned page without its tags.
             mteBugInResults("fork", "fork-copy-forgets-tags", "swap+fork+pin", "ProgramReadsItsTags")
@@ -124,6 +124,7 @@ final class PinBugs {
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean exclusive(int pfn) {
+                            // PageAnonExclusive alone should allow the reuse, whether or not the page is pinned.
                             return super.exclusive(pfn) && k.frames.pincount(pfn) == 0;
                         }
                     }));

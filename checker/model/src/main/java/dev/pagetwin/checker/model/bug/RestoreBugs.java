@@ -15,7 +15,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates.
@@ -66,7 +66,7 @@ final class RestoreBugs {
                             // The correct method calls restore() before it frees the slot.
                             swapFree(slot);
                             if (bypass) {
-                                // A swap-in that bypasses the swap cache has claimed the slot: swapcache_clear().
+                                // A swap-in that bypasses the swap cache has set SWAP_HAS_CACHE, to keep others out.
                                 unclaim(slot);
                             }
                             restore(slot, pfn, bypass);
@@ -120,7 +120,8 @@ final class RestoreBugs {
 
                         @Override
                         protected void initTags(int pfn) {
-                            // Skip a locked page. Otherwise set_pte_at would set PG_mte_tagged after all.
+                            // set_pte_at calls this after the failed restore. The correct method would then set
+                            // PG_mte_tagged, and so hide the bug.
                             if (!env().tagsLocked(pfn)) {
                                 super.initTags(pfn);
                             }
@@ -134,7 +135,7 @@ final class RestoreBugs {
                             return true;
                         }
                     }),
-            // Swap-out loses a tag only if it is 0xd and lies in granule 2 of its page. The bug is rare on purpose.
+            // The "canary" is a bug that is rare on purpose: swap-out loses only the tag 13, and only in granule 2.
             mteBugInResults("swap", "canary", "medium", "ProgramReadsItsTags")
                     .withOrigin("synthetic: a rare failure that tests the path from search to report")
                     .replacingHooks(Canary::new));
@@ -148,7 +149,8 @@ final class RestoreBugs {
         public void setPte(int mm, int va, long newPte) {
             long old = env().pte(mm, va);
             if (PteCodec.isSwap(old)) {
-                int slot = env().geometry().slot(PteCodec.swapType(old), PteCodec.swapOffset(old));
+                int device = PteCodec.swapType(old);
+                int slot = env().geometry().slot(device, PteCodec.swapOffset(old));
                 super.swapRestore(slot, PteCodec.pfn(newPte));
             }
             super.setPte(mm, va, newPte);

@@ -16,7 +16,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -38,7 +38,7 @@ final class SaveBugs {
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
-                            // The result says whether the tags were saved.
+                            // The failed save returns this result to its caller, for whom true means "saved".
                             return true;
                         }
                     }),
@@ -88,7 +88,8 @@ final class SaveBugs {
                         @Override
                         protected boolean putTags(int slot, byte[] tags) {
                             boolean hadTags = savedTags(slot) != null;
-                            return super.putTags(slot, tags) && !hadTags;
+                            boolean isStored = super.putTags(slot, tags);
+                            return isStored && !hadTags;
                         }
                     }),
             // Swap-out of a zero-filled page does not save its tags.
@@ -139,6 +140,7 @@ final class SaveBugs {
                             }
                         }
 
+                        // This would free all saved tags of the device, and so hide the leak.
                         @Override
                         protected void invalidateArea(int device) {}
                     }));

@@ -7,6 +7,7 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.fork.Fork;
 import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shmem.Pageout;
 import dev.pagetwin.impl.path.shmem.Punch;
 import dev.pagetwin.impl.path.shmem.Shmem;
@@ -22,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates. {@code AGREEMENT} means any difference from the specification.
@@ -57,9 +58,7 @@ final class ShmemBugs {
                         @Override
                         protected void moveToPageCache(int offset, int slot, int pfn) {
                             addToPageCache(offset, pfn);
-                            // swap_free() and folio_free_swap() together free the slot and its saved tags.
-                            k.release.swapFree(slot);
-                            k.release.freeSwap(pfn);
+                            freeSlotAndSavedTags(k, slot, pfn);
                             restore(offset, slot, pfn);
                         }
                     }),
@@ -70,8 +69,7 @@ final class ShmemBugs {
                         protected void unuseEntry(int offset, int slot, int pfn) {
                             // The correct method calls restore() first.
                             addToPageCache(offset, pfn);
-                            k.release.swapFree(slot);
-                            k.release.freeSwap(pfn);
+                            freeSlotAndSavedTags(k, slot, pfn);
                         }
                     }),
             // shmem swap-in refills a punched hole with the old page.
@@ -115,7 +113,7 @@ final class ShmemBugs {
                         @Override
                         protected @Nullable Rejection canAllocSlot(int slot) {
                             Rejection rejection = super.canAllocSlot(slot);
-                            // Null means that the slot may be allocated.
+                            // The result is the reason to refuse the slot, or null if there is none.
                             return rejection == Rejection.SLOT_IN_USE ? null : rejection;
                         }
                     }),
@@ -146,4 +144,10 @@ final class ShmemBugs {
                             }
                         }
                     }));
+
+    /** Drops both holds on the slot: that of the file's swap entry, and that of the page in the swap cache. */
+    private static void freeSlotAndSavedTags(Core k, int slot, int pfn) {
+        k.release.swapFree(slot); // swap_free()
+        k.release.freeSwap(pfn); // folio_free_swap()
+    }
 }

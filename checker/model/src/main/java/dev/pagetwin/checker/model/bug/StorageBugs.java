@@ -12,10 +12,14 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
 /**
- * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> of tag storage is RAM that holds the tags of
- * several other pages. For example, frame 8 may be the block for the pages 0 to 3. While none of these needs tags,
- * frame 8 may hold ordinary data. Before page 1 gets tags, the kernel must <i>reserve</i> the block, and move that data
- * away. Page 1 is then a <i>user</i> of the block. Some bug ids say "claim" for a reservation.
+ * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> is one or more <i>storage frames</i>, which hold
+ * the tags of other pages. For example, frame 8 may be the block for the pages 0 to 3. While none of these needs tags,
+ * frame 8 may hold ordinary data, which cannot have tags itself. Before page 1 gets tags, the kernel must move that
+ * data away and <i>reserve</i> the block ("claim", in some bug ids). Page 1 is then a <i>user</i> of the block, and
+ * {@code setReserved} flags it as having storage.
+ *
+ * <p>{@link Storage} has the steps of a reservation. {@link TagStorage}, which is {@code k.storage}, keeps track of the
+ * blocks.
  *
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
@@ -37,7 +41,7 @@ final class StorageBugs {
             // Freeing a page that was never tagged leaks its tag storage.
             tagStorageBug("tagstorage-free-if-tagged", "tag-storage+zap", "TagBlockCountMatchesUsers")
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected boolean mustReleaseStorage(@PfnNo int head, int pages) {
                             // The correct method tests whether the page has reserved storage, with or without tags.
@@ -47,11 +51,11 @@ final class StorageBugs {
             // A failed tag storage reservation is treated as success.
             tagStorageBug("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
                     .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         public void tryReserve(@PfnNo int head) {
                             super.tryReserve(head);
-                            // Mark the folio as reserved, whether or not the attempt has succeeded.
+                            // Flag the folio as having storage, even if the attempt has failed.
                             setReserved(head, frames.pages(head));
                         }
                     }),
@@ -98,8 +102,7 @@ final class StorageBugs {
                             return true;
                         }
                     }),
-            // A fault cannot reserve a folio's block, because the data in the block is pinned. The fault then migrates
-            // the folio elsewhere, although the folio is pinned too.
+            // A fault migrates a pinned folio. It tries migration when it cannot reserve the folio's block.
             tagStorageBug("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
                     .withOrigin("discussion of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
@@ -108,17 +111,16 @@ final class StorageBugs {
                             return false;
                         }
                     }),
-            // A frame of a block is mapped as tagged, although no block stores the tags of such a frame.
+            // A storage frame that holds data is mapped as tagged, although there is no place for its own tags.
             tagStorageBug("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
                     .withOrigin("RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
-                            // isStorage() says whether the frame is itself part of a block.
                             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
-            // A frame of a block is marked as having storage for its own tags.
+            // A newly allocated storage frame is flagged as having storage for its own tags.
             tagStorageBug("tagstorage-storage-counts-as-reserved", "tag-storage+migration", "StorageIsNotTagged")
                     .replacing(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
@@ -137,7 +139,7 @@ final class StorageBugs {
                             return false;
                         }
                     }),
-            // A tagged allocation returns a frame of a block, which can never have tags.
+            // A tagged allocation returns a storage frame, which can never have tags.
             tagStorageBug("tagstorage-takes-tagged", "tag-storage+migration", AGREEMENT)
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
                     .replacing(PageAlloc.class, k -> new PageAlloc(k) {
@@ -146,18 +148,18 @@ final class StorageBugs {
                             return true;
                         }
                     }),
-            // A frame of a block is allocated for data while the block is being reserved.
+            // A storage frame is allocated for data while its block is being reserved.
             tagStorageBug("tagstorage-data-under-claim", "tag-storage+fork+mprotect", AGREEMENT)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
-                            // The correct method also refuses a block whose reservation is still in progress.
+                            // The correct method also refuses a block that is being reserved, and has no users yet.
                             return isStorage(frame) && users(blockAround(frame)) > 0;
                         }
                     }),
             // A tag storage block is reserved while it holds data.
             tagStorageBug("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         public boolean empty(@PfnNo int block) {
                             // The correct method tests that no frame of the block holds data.
@@ -175,29 +177,29 @@ final class StorageBugs {
             // A tag storage block is reserved with dirty data cache lines.
             tagStorageBug("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     }),
             // A tag storage block is released with dirty tag cache lines.
             tagStorageBug("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .withOrigin("synthetic: omits a safeguard of " + PatchSubjects.TAG_STORAGE)
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     }),
             // A freed folio's tag cache lines are cleaned only if no other folio uses its blocks.
             tagStorageBug("tagstorage-cleans-last-page", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
-                    .replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    .replacing(TagStorage.class, k -> new CorrectTagStorage(k) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
-                            boolean isOnlyUser = allBlocksPass(
-                                    frames.head(pfn),
-                                    frames.pages(pfn),
-                                    (block, usersInFolio) -> users(block) == usersInFolio);
-                            if (isOnlyUser) {
+                            if (allBlocksPass(frames.head(pfn), frames.pages(pfn), this::hasNoUserOutsideFolio)) {
                                 super.invalidateTags(pfn);
                             }
+                        }
+
+                        private boolean hasNoUserOutsideFolio(@PfnNo int block, int usersInFolio) {
+                            return users(block) == usersInFolio;
                         }
                     }));
 }

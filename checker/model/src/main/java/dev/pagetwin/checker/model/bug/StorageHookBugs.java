@@ -8,6 +8,7 @@ import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.arch.tagstorage.HookedTagStorage;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
+import dev.pagetwin.impl.path.shared.Core;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -44,16 +45,18 @@ final class StorageHookBugs {
             tagStorageBug("tagstorage-hooks-release-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
-                        protected void cleanTags(int pfn) {}
+                        protected void invalidateCachedTags(int pfn) {}
                     })),
             // Tag storage hooks take a block while the CPU's cache still holds dirty data for it.
             tagStorageBug("tagstorage-hooks-take-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
-                        protected void cleanData(int block) {}
+                        protected void invalidateCachedData(int block) {}
                     })),
             // Tag storage hooks keep an unused block, even when the page allocator asks for it through reclaim().
             tagStorageBug("tagstorage-hooks-ignore-reclaim", "tag-storage+zap", "TeardownFreesAll")
+                    // Hooks that override reclaim() may keep unused blocks. So the leak shows only when the checker
+                    // tears everything down, and asks for the blocks.
                     .detectedByProgressCheck()
                     .inDesign(withStorageHooks(() -> new CountedBlocks() {
                         @Override
@@ -65,90 +68,96 @@ final class StorageHookBugs {
 
     /** The correct implementation, except that the given hooks manage its tag storage. */
     private static Design withStorageHooks(Supplier<CountedBlocks> newHooks) {
-        return BugBuilder.referenceWithHooks(newHooks::get).with(TagStorage.class, k -> {
-            // k is the new kernel, and k.arch is the object that newHooks has just created for it.
-            CountedBlocks hooks = (CountedBlocks) k.arch;
-            HookedTagStorage storage =
-                    new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks, hooks.getClass());
-            hooks.attach(storage.newEnv());
-            return storage;
-        });
+        return BugBuilder.referenceWithHooks(newHooks::get).with(TagStorage.class, StorageHookBugs::storageRunByHooks);
+    }
+
+    /** Connects a new kernel's tag storage to its architecture hooks, which are a {@link CountedBlocks}. */
+    private static TagStorage storageRunByHooks(Core k) {
+        CountedBlocks hooks = (CountedBlocks) k.arch;
+        HookedTagStorage storage =
+                new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks, hooks.getClass());
+        hooks.attach(storage.newEnv());
+        return storage;
     }
 
     /**
      * Correct tag storage hooks, which the bugs above override. They count the pages that keep their tags in each
-     * block, and release a block when the last of these pages is freed.
+     * block, and release a block when the last of these pages is freed. So they need no {@link
+     * TagStorageHooks#reclaim}.
      */
     @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets the fields before any use
     private static class CountedBlocks extends MteSwapTags implements TagStorageHooks {
-        /** The value of {@link #states} for a block that is not taken. */
-        private static final long NOT_TAKEN = 0;
-
-        /** The value of {@link #states} for a taken block without pages. Each page with tags in the block adds 1. */
-        private static final long TAKEN_BUT_UNUSED = 1;
-
         private TagStorageEnv storage;
 
-        /** Whether each block is taken, and by how many pages it is used. A block's index is its first PFN. */
-        private long[] states;
+        /**
+         * A reference count for each block, indexed by its first PFN. Taking the block adds one reference, and so does
+         * each page with tags in it. So a taken block with the tags of two pages has 3.
+         */
+        private long[] references;
 
         @Override
         public void attach(TagStorageEnv services) {
             storage = services;
-            states = new long[storage.geometry().frames()];
+            references = new long[storage.geometry().frames()];
         }
 
         @Override
         public void reserve(int head, int pages) {
             for (int pfn = head; pfn < head + pages; pfn++) {
                 int block = storage.blockOf(pfn);
-                if (states[block] == NOT_TAKEN) {
-                    states[block] = TAKEN_BUT_UNUSED;
-                    storage.takeBlock(block);
-                    cleanData(block);
+                boolean isTaken = references[block] != 0;
+                if (!isTaken) {
+                    take(block);
                 }
-                states[block]++;
+                references[block]++;
             }
         }
 
         @Override
         public void free(int head, int pages) {
             for (int pfn = head; pfn < head + pages; pfn++) {
-                cleanTags(pfn);
+                invalidateCachedTags(pfn);
                 int block = storage.blockOf(pfn);
-                states[block]--;
-                if (states[block] == TAKEN_BUT_UNUSED) {
+                references[block]--;
+                boolean wasLastPage = references[block] == 1;
+                if (wasLastPage) {
                     release(block);
                 }
             }
         }
 
+        private void take(int block) {
+            references[block] = 1;
+            storage.takeBlock(block);
+            invalidateCachedData(block);
+        }
+
+        protected void release(int block) {
+            references[block] = 0;
+            storage.releaseBlock(block);
+        }
+
         /** Discards the CPU's cached data for the block, which could overwrite tags. */
-        protected void cleanData(int block) {
+        protected void invalidateCachedData(int block) {
             storage.invalidateData(block);
         }
 
         /** Discards the CPU's cached tags for the page, which could overwrite data. */
-        protected void cleanTags(int pfn) {
+        protected void invalidateCachedTags(int pfn) {
             storage.invalidateTags(pfn);
         }
 
-        protected void release(int block) {
-            states[block] = NOT_TAKEN;
-            storage.releaseBlock(block);
-        }
-
-        /** Returns a snapshot for {@link #load}: {@link #states}, followed by the state of the superclass. */
+        /** Returns a snapshot for {@link #load}: {@link #references}, followed by the state of the superclass. */
         @Override
         public long[] save() {
-            return LongStream.concat(LongStream.of(states), LongStream.of(super.save()))
+            return LongStream.concat(LongStream.of(references), LongStream.of(super.save()))
                     .toArray();
         }
 
         @Override
         public void load(long[] saved) {
-            states = Arrays.copyOf(saved, states.length);
-            super.load(Arrays.copyOfRange(saved, states.length, saved.length));
+            references = Arrays.copyOf(saved, references.length);
+            super.load(Arrays.copyOfRange(saved, references.length, saved.length));
         }
     }
 }

@@ -23,7 +23,7 @@ import java.util.List;
  * <p>Each entry is a deliberate bug that the checker must find. Its arguments are:
  *
  * <ol>
- *   <li>the chapter of the specification that the bug belongs to;
+ *   <li>the part of the specification that the bug belongs to, such as "swap" or "fork";
  *   <li>the bug's id;
  *   <li>the name of the machine configuration on which a search finds the bug;
  *   <li>the property that the bug violates.
@@ -52,8 +52,8 @@ final class TagBugs {
             mteBug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
-                            super.prepNewPage(pfn, zero, zeroTags);
+                        public void prepNewPage(int pfn, boolean zeroData, boolean zeroTags) {
+                            super.prepNewPage(pfn, zeroData, zeroTags);
                             env().setTagged(pfn);
                         }
                     }),
@@ -73,10 +73,10 @@ final class TagBugs {
                         @Override
                         public void syncTags(int mm, int va, long pte) {}
                     }),
-            // Two processes race to initialise the tags of one page.
+            // Two processes initialise one page's tags at once: neither clearTags nor set_pte_at respects the lock.
             mteBug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
                     .withOrigin("fixed in Linux 6.2 by commit d77e59a8fccd")
-                    .inDesign(BugBuilder.referenceWithHooks(ClearsWithoutLock::new)
+                    .inDesign(BugBuilder.referenceWithHooks(ClearsEvenIfLockIsBusy::new)
                             .with(Mapping.class, k -> new Mapping(k) {
                                 @Override
                                 public boolean waitsForTags(long pte) {
@@ -97,9 +97,10 @@ final class TagBugs {
                             }
                         }
                     }),
-            // The task that loses the race for PG_mte_lock still clears the tags.
+            // The task that loses the race for PG_mte_lock still clears the tags. Unlike in "tag-lock-ignored",
+            // set_pte_at does wait for the lock.
             mteBug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
-                    .replacingHooks(ClearsWithoutLock::new),
+                    .replacingHooks(ClearsEvenIfLockIsBusy::new),
             // A COW fault copies data but not tags.
             mteBugInResults("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags")
                     .replacing(Cow.class, k -> new Cow(k) {
@@ -130,7 +131,7 @@ final class TagBugs {
             mteBug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags")
                     .replacingHooks(() -> new MteSwapTags() {
                         @Override
-                        public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+                        public void prepNewPage(int pfn, boolean zeroData, boolean zeroTags) {
                             if (zeroTags) {
                                 env().setTagged(pfn);
                             }
@@ -168,7 +169,7 @@ final class TagBugs {
                     }));
 
     /** Zeroes the tags even if another task holds {@code PG_mte_lock}. */
-    private static final class ClearsWithoutLock extends MteSwapTags {
+    private static final class ClearsEvenIfLockIsBusy extends MteSwapTags {
         @Override
         public void clearTags(int pfn) {
             env().tryTagLock(pfn);
