@@ -60,14 +60,15 @@ public final class CexFacts {
 
     /**
      * The names and values of the fields at the end of a report: the design (the implementation under test), the
-     * machine, what was compared, what is known about shorter runs, and how the failure was found.
+     * machine, what was compared, the length of the run, and how the failure was found.
      */
     public static Map<String, String> footerFields(Counterexample cex) {
         String bug = cex.bug();
         Map<String, String> fields = new LinkedHashMap<>();
         fields.put("design", cex.design() + (bug == null ? "" : ", with the bug " + bug));
         fields.putAll(machineFields(cex.preset(), cex.bounds()));
-        // The "promises" are the rules that every design must keep. "Progress" means no deadlock and no leak.
+        // "Promises" is the reports' word for the rules that every design must keep, whatever choices it makes.
+        // "Progress" means no deadlock and no leak.
         fields.put(
                 "compared",
                 switch (cex.compare()) {
@@ -76,6 +77,7 @@ public final class CexFacts {
                     case STATE -> "everything: results, states, properties, representation";
                     case RESULTS -> "return values only";
                 });
+        // For example "4 steps, shortest possible".
         fields.put("length", cex.minimal().text());
         fields.put("source", cex.source());
         return fields;

@@ -56,7 +56,7 @@ final class StressFill {
 
     /** Populates the range. {@code round} counts from 0. */
     void fill(int round) {
-        // Allocations that fail for good keep swap from filling, so the first round never has them.
+        // If allocations fail for good, no more pages reach swap. The first round must fill swap, so it is spared.
         swapOut.chooseFailures(/* mayFailForGood= */ round > 0, /* plannedSwapOuts= */ size.pages());
         populate();
         swapOut.endFailures();
@@ -122,6 +122,7 @@ final class StressFill {
     }
 
     private boolean isWritableWithoutFault(MmId mm, Va va) {
+        // The guard of a step gives the reason why the specification would reject the step, or null.
         Rejection rejection = new Store(mm, va, /* data= */ 0).guard(run.machine());
         return rejection == null;
     }
@@ -188,6 +189,7 @@ final class StressFill {
                 }
                 successesLeft--;
             }
+            // Only EACH_IN_TURN uses this value. Moving the draw would change the run that each seed gives.
             boolean laterAllocationsFailToo = random.nextBoolean();
             if (failures == Failures.EACH_IN_TURN) {
                 failEachAllocationInTurn(page, laterAllocationsFailToo);

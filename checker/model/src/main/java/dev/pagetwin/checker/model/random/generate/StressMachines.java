@@ -26,8 +26,8 @@ final class StressMachines {
     static final int FEW_GRANULES = 2;
 
     /**
-     * Enough frames for a run that fills swap. It swaps each page out before it touches the next, so it needs only a
-     * few spare frames for races.
+     * Enough frames for a run that fills swap. Such a run swaps each page out before it touches the next, so it needs
+     * only a few spare frames for races.
      */
     static final int FEW_FRAMES = 6;
 
@@ -83,14 +83,14 @@ final class StressMachines {
      * @param steps the number of steps that the run aims for
      */
     static StressSize newSize(String name, Bounds bounds, int pages, int steps) {
-        boolean hasContpte = bounds.cont() > 1;
+        boolean hasContpte = bounds.cont() > 1; // cont() is the number of PTEs in a contpte block
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
         Set<String> paths = new HashSet<>(hasContpte ? CONTPTE_PATHS : PATHS);
         if (hasDynamicTagStorage) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
         }
-        Preset preset =
-                new Preset(StressSize.PRESET_NAME_PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS);
+        String presetName = StressSize.PRESET_NAME_PREFIX + name;
+        Preset preset = new Preset(presetName, /* description= */ "real sizes", bounds, paths, EXCLUDED_OPERATIONS);
         return new StressSize(preset, pages, steps);
     }
 

@@ -31,8 +31,8 @@ public final class StressRun {
     private static final int STEPS_PER_BURST = 20;
 
     /**
-     * A run has at most one round for this many planned steps. If the user forbids most operations, rounds take hardly
-     * any steps, and without this limit the run might never end.
+     * Limits the number of rounds: a run that aims for 1000 steps has at most 50. If the user forbids most operations,
+     * rounds take hardly any steps, and the run might otherwise never reach its aim.
      */
     private static final int MIN_STEPS_PER_ROUND = 20;
 
@@ -92,7 +92,6 @@ public final class StressRun {
             giveTagStorageToData(round);
             run.checkState();
         }
-        // Append the final steps, which read back and free all memory.
         cleanup.append();
     }
 

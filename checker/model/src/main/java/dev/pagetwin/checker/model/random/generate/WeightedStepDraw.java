@@ -9,7 +9,6 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -27,8 +26,8 @@ final class WeightedStepDraw {
 
     /**
      * A drawn step that closes a race window is taken with a chance of one in this number. A race window is the time
-     * between two steps of one task, in which another task can interfere. The other task may need six steps for that,
-     * so the window must stay open for a while.
+     * between two steps of one task, in which another task can interfere. Interfering can take several steps, so the
+     * window must stay open for a while.
      */
     private static final int CLOSES_ONE_IN = 8;
 
@@ -66,19 +65,20 @@ final class WeightedStepDraw {
 
     /**
      * Gives each operation its weight for one run. Some are switched off at random, so that the others occur more often
-     * (swarm testing). That can hit single operations, or whole groups such as all steps of migration.
+     * (swarm testing). Both single operations and whole paths are switched off. A <em>path</em> is a group of
+     * operations, such as all steps of migration.
      *
-     * @param preset says which optional groups the run may use
+     * @param preset says which optional paths the run may use
      * @param favoursRaces whether the run should leave system calls and faults unfinished for long
      */
     static int[] drawWeights(Preset preset, List<OpTable> operations, boolean favoursRaces, RandomNumbers random) {
         boolean dropsSingleOperations = random.oneIn(3);
-        GroupSwitches groups = new GroupSwitches(preset, random);
+        PathSwitches paths = new PathSwitches(preset, random);
         int[] weights = new int[operations.size()];
         for (int i = 0; i < weights.length; i++) {
             OpKind kind = operations.get(i).kind();
             boolean isDropped = dropsSingleOperations && random.oneIn(8);
-            if (!isDropped && !groups.isGroupOff(kind)) {
+            if (!isDropped && !paths.isOff(kind.path())) {
                 weights[i] = favoursRaces ? Weights.weightFavouringRaces(kind) : Weights.defaultWeight(kind);
             }
         }
@@ -139,23 +139,20 @@ final class WeightedStepDraw {
         return hasEffect || random.oneIn(UNCHANGED_ONE_IN);
     }
 
-    /** If the preset allows all optional groups of operations, tosses a coin for each of them to switch it off. */
-    private static final class GroupSwitches {
-        private static final Set<String> OPTIONAL_GROUPS = Preset.OPTIONAL_PATHS;
-
-        private final boolean allowsAllGroups;
+    /** If the preset allows all optional paths, tosses a coin for each of them to switch it off. */
+    private static final class PathSwitches {
+        private final boolean allowsAllPaths;
         private final RandomNumbers random;
-        private final Map<String, Boolean> isOffByGroup = new HashMap<>();
+        private final Map<String, Boolean> isOffByPath = new HashMap<>();
 
-        GroupSwitches(Preset preset, RandomNumbers random) {
-            this.allowsAllGroups = preset.paths().equals(OPTIONAL_GROUPS);
+        PathSwitches(Preset preset, RandomNumbers random) {
+            this.allowsAllPaths = preset.paths().equals(Preset.OPTIONAL_PATHS);
             this.random = random;
         }
 
-        boolean isGroupOff(OpKind kind) {
-            String group = kind.path();
-            boolean mayBeOff = allowsAllGroups && OPTIONAL_GROUPS.contains(group);
-            return mayBeOff && isOffByGroup.computeIfAbsent(group, unused -> random.nextBoolean());
+        boolean isOff(String path) {
+            boolean mayBeOff = allowsAllPaths && Preset.OPTIONAL_PATHS.contains(path);
+            return mayBeOff && isOffByPath.computeIfAbsent(path, unused -> random.nextBoolean());
         }
     }
 

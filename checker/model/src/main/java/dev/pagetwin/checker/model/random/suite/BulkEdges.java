@@ -33,42 +33,62 @@ import java.util.List;
 final class BulkEdges {
     private static final int RANDOM_CALLS = 10;
 
-    // All processes share one array of PTEs, and each has 42 pages in it. Parent and child are the two processes
-    // within which a new block begins:
+    /** One in so many of the random calls is replaced by an {@link #obstacle}. */
+    private static final int OBSTACLE_ONE_IN = 10;
+
+    // ---- the boundaries between blocks of PTEs
     //
-    //   PTE  512 = 12 * 42 +  8, which is page  8 of process 12, the parent
-    //   PTE 1024 = 24 * 42 + 16, which is page 16 of process 24, the child
+    // All processes share one array of PTEs, in which each process has 42 entries. The second and the third block
+    // therefore begin in the middle of an address space:
     //
-    // So a fork crosses a boundary both in its source and in its destination, although the machine is small.
+    //   PTE  512 = 12 * 42 +  8, which is page  8 of process 12
+    //   PTE 1024 = 24 * 42 + 16, which is page 16 of process 24
+    //
+    // The script uses process 12 as the parent and process 24 as the child. So a fork crosses a boundary both in its
+    // source and in its destination, although the machine is small.
     private static final int VAS = 42;
-    private static final MmId PARENT = MmId.of(PageTables.BLOCK / VAS);
-    private static final MmId CHILD = MmId.of(2 * PageTables.BLOCK / VAS);
-    private static final int PARENT_BOUNDARY = PageTables.BLOCK % VAS;
-    private static final int CHILD_BOUNDARY = 2 * PARENT_BOUNDARY;
+    private static final int SECOND_BLOCK_START = PageTables.BLOCK;
+    private static final int THIRD_BLOCK_START = 2 * PageTables.BLOCK;
+    private static final MmId PARENT = MmId.of(SECOND_BLOCK_START / VAS);
+    private static final int PARENT_BOUNDARY = SECOND_BLOCK_START % VAS;
+    private static final MmId CHILD = MmId.of(THIRD_BLOCK_START / VAS);
+    private static final int CHILD_BOUNDARY = THIRD_BLOCK_START % VAS;
 
     /** The most pages that the parent populates. They reach a little past both boundaries. */
     private static final int FILLED_PAGES = CHILD_BOUNDARY + 2;
 
+    // ---- the boundaries between swap slots
+
     /** The first slot in the second word of the bitmap. */
     private static final int WORD_BOUNDARY = Long.SIZE;
 
-    /** The first swap-out begins this many slots before the end of a word, or of a device. */
+    /**
+     * The first swap-out has this many slots left in its word or device. If it swaps out pages 0 to 8, then page 8 is
+     * the first both in a new block of PTEs and in a new word or device.
+     */
     private static final int SLOTS_BEFORE_BOUNDARY = PARENT_BOUNDARY;
 
-    private static final int FRAMES = WORD_BOUNDARY + 8;
-    private static final int SLOTS = WORD_BOUNDARY + 8;
+    private static final int LARGE_DEVICE_SLOTS = WORD_BOUNDARY + 8;
+    private static final int SMALL_DEVICE_SLOTS = SLOTS_BEFORE_BOUNDARY;
+
+    // ---- the rest of the machine
+
+    /** A frame far above those that {@link #fill} uses. */
+    private static final int HIGH_FRAME = 64;
+
+    private static final int FRAMES = HIGH_FRAME + 8;
 
     /** The number of tags in a page. */
     private static final int GRANULES = 3;
 
-    /** The highest tag, and also the highest data value. */
-    private static final int HIGHEST_VALUE = 15;
+    private static final int HIGHEST_TAG = 15;
+    private static final int HIGHEST_DATA = 15;
 
     /**
      * The arguments of the random calls. Most lie at or just before a boundary. A value that is listed more often is
      * drawn more often.
      */
-    private static final RandomBulkCalls.ArgumentPool PLACES = new RandomBulkCalls.ArgumentPool(
+    private static final RandomBulkCalls.ArgumentPool ARGUMENTS = new RandomBulkCalls.ArgumentPool(
             /* mms= */ List.of(PARENT, PARENT, PARENT, PARENT, PARENT, CHILD),
             /* addresses= */ List.of(
                     0,
@@ -81,7 +101,7 @@ final class BulkEdges {
                     CHILD_BOUNDARY,
                     FILLED_PAGES,
                     VAS - FILLED_PAGES),
-            /* frames= */ List.of(0, FILLED_PAGES, 2 * FILLED_PAGES, WORD_BOUNDARY - 2),
+            /* frames= */ List.of(0, FILLED_PAGES, 2 * FILLED_PAGES, HIGH_FRAME - 2),
             /* slots= */ List.of(
                     0, WORD_BOUNDARY - SLOTS_BEFORE_BOUNDARY, WORD_BOUNDARY - 3, WORD_BOUNDARY - 1, WORD_BOUNDARY));
 
@@ -93,7 +113,7 @@ final class BulkEdges {
                         /* mms= */ CHILD.index() + 1,
                         VAS,
                         FRAMES,
-                        SLOTS,
+                        LARGE_DEVICE_SLOTS,
                         GRANULES,
                         /* tags= */ 16,
                         /* data= */ 16,
@@ -103,16 +123,16 @@ final class BulkEdges {
             return oneDevice;
         }
         return oneDevice
-                .withSizes(oneDevice.mms(), VAS, /* newSlots= */ 2 * SLOTS_BEFORE_BOUNDARY)
+                .withSizes(oneDevice.mms(), VAS, /* newSlots= */ 2 * SMALL_DEVICE_SLOTS)
                 .withDevices(2);
     }
 
-    /** Fills the parent's memory, and makes random calls. On average, one call is replaced by an {@link #obstacle}. */
+    /** Fills the parent's memory, and makes random calls. */
     static void run(LiveRun run, RandomNumbers random) {
         fill(run, random);
-        RandomBulkCalls draws = new RandomBulkCalls(run.machine().bounds(), PLACES, random);
+        RandomBulkCalls draws = new RandomBulkCalls(run.machine().bounds(), ARGUMENTS, random);
         for (int i = 0; i < RANDOM_CALLS; i++) {
-            run.take(random.oneIn(RANDOM_CALLS) ? obstacle(random) : draws.drawCall(run.machine()));
+            run.take(random.oneIn(OBSTACLE_ONE_IN) ? obstacle(random) : draws.drawCall(run.machine()));
         }
     }
 
@@ -129,7 +149,7 @@ final class BulkEdges {
         int firstTaggedPage = Math.max(start, firstMtePage);
         if (firstTaggedPage < end) {
             int taggedPages = end - firstTaggedPage;
-            run.take(new Bulk.SetTags(PARENT, Va.of(firstTaggedPage), taggedPages, GRANULES, HIGHEST_VALUE));
+            run.take(new Bulk.SetTags(PARENT, Va.of(firstTaggedPage), taggedPages, GRANULES, HIGHEST_TAG));
         }
         perhapsSwapOut(run, random);
     }
@@ -152,7 +172,7 @@ final class BulkEdges {
         int va = start;
         while (va < end) {
             int len = Math.min(end - va, 1 + random.nextInt(FILLED_PAGES));
-            run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), /* data= */ 1 + va % HIGHEST_VALUE));
+            run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), /* data= */ 1 + va % HIGHEST_DATA));
             va += len;
             if (va < end && random.oneIn(6)) {
                 // Sometimes map the zero page between two pieces.
@@ -165,19 +185,20 @@ final class BulkEdges {
     private static void perhapsSwapOut(LiveRun run, RandomNumbers random) {
         int pages = random.pick(List.of(0, 0, PARENT_BOUNDARY, FILLED_PAGES, FILLED_PAGES));
         if (pages > 0) {
-            // With two devices, the boundary is the end of the first device.
-            int boundarySlot = run.machine().bounds().devices() == 1 ? WORD_BOUNDARY : SLOTS_BEFORE_BOUNDARY;
-            run.take(new Bulk.SwapOut(PARENT, Va.of(0), pages, SlotId.of(boundarySlot - SLOTS_BEFORE_BOUNDARY)));
+            // Begin shortly before the second word of a large device, or else fill the first small device.
+            boolean hasLargeDevice = run.machine().bounds().devices() == 1;
+            int firstSlot = hasLargeDevice ? WORD_BOUNDARY - SLOTS_BEFORE_BOUNDARY : 0;
+            run.take(new Bulk.SwapOut(PARENT, Va.of(0), pages, SlotId.of(firstSlot)));
         }
     }
 
     /** A step that creates a special PTE, page or VMA. The implementation's fast loops must stop there. */
     private static Op obstacle(RandomNumbers random) {
-        Va va = Va.of(random.pick(PLACES.addresses()));
+        Va va = Va.of(random.pick(ARGUMENTS.addresses()));
         return random.pick(List.<Op>of(
                 new Mlock(PARENT, va, /* len= */ 2),
                 new Pin(PARENT, va, /* write= */ true),
                 new ZeroPage.Fault(PARENT, va),
-                new Large.Fault(PARENT, va, /* order= */ 1, Pfn.of(WORD_BOUNDARY))));
+                new Large.Fault(PARENT, va, /* order= */ 1, Pfn.of(HIGH_FRAME))));
     }
 }

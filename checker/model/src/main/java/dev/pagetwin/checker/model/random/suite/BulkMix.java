@@ -97,6 +97,7 @@ final class BulkMix {
 
     /** Fills the address space with private memory and shmem. Each round then takes single steps and bulk calls. */
     static void run(LiveRun run, RandomNumbers random) {
+        // The single steps have a random generator of their own.
         long seedOfSingleSteps = random.nextLong();
         BulkMix mix = new BulkMix(run, random);
         mix.leaveStaleTags();
@@ -116,7 +117,7 @@ final class BulkMix {
 
     /** Maps private memory from address 0 on, and shmem after it. */
     private void fillAddressSpace() {
-        int privatePages = bounds.vas() - random.nextInt(FILE_PAGES + 1);
+        int privatePages = VAS - random.nextInt(FILE_PAGES + 1);
         run.take(new Mmap(MM, Va.of(0), privatePages, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
             faultInLargeFolios(privatePages);
@@ -127,14 +128,15 @@ final class BulkMix {
         fillWithShmem(Va.of(privatePages), VAS - privatePages);
     }
 
-    /** Faults in a folio at address 0. Each further folio that fits follows with a chance of one half. */
+    /** Faults in folios from address 0 on. After each folio, a coin decides whether to go on. */
     private void faultInLargeFolios(int privatePages) {
         int folioPages = 1 << bounds.order();
         for (int va = 0; va + folioPages <= privatePages; va += folioPages) {
             if (va > 0 && !random.nextBoolean()) {
                 return;
             }
-            Pfn page = Pfn.of((va + folioPages) % FRAMES);
+            // The folio at address 0 gets the second group of frames, the next folio the third, and so on.
+            Pfn page = Pfn.of(va + folioPages);
             boolean mapsWithPmd = random.nextBoolean();
             if (mapsWithPmd) {
                 run.take(new Pmd.Fault(MM, Va.of(va), page));

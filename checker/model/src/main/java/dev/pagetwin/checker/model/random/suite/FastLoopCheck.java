@@ -26,6 +26,7 @@ import dev.pagetwin.spec.state.Va;
 final class FastLoopCheck {
     private static final MmId MM = MmId.of(0);
     private static final MmId CHILD = MmId.of(1);
+    private static final int FEWEST_PAGES = 4;
     private static final int MOST_PAGES = 12;
 
     private final LiveRun run;
@@ -62,8 +63,8 @@ final class FastLoopCheck {
     }
 
     private void takeCalls(RandomNumbers random) {
-        // The range has 4 to MOST_PAGES pages. mremap moves it between the addresses low and high.
-        int pages = 4 + random.nextInt(MOST_PAGES - 3);
+        int pages = FEWEST_PAGES + random.nextInt(MOST_PAGES - FEWEST_PAGES + 1);
+        // mremap moves the range between the addresses low and high.
         Va low = Va.of(random.nextInt(MOST_PAGES / 2));
         Va high = low.plus(MOST_PAGES + random.nextInt(MOST_PAGES / 2));
         Pfn frame = Pfn.of(random.nextInt(MOST_PAGES));
@@ -92,13 +93,15 @@ final class FastLoopCheck {
     }
 
     private void unmapByMremapAndMunmap(Va start, int pages, RandomNumbers random) {
-        // Shrink two pages to one, and move that page onto a third, all within the first three pages of the range.
-        // mremap zaps two PTEs for that: the page that it cuts off, and the old page at the destination.
+        // An mremap also unmaps ("zaps") pages. For example, it shrinks the range of pages 0 and 1 to one page, and
+        // moves it to page 2. That zaps two PTEs: page 1, which is cut off, and the old page 2, which is replaced.
         boolean movesUp = random.nextBoolean();
         Va source = movesUp ? start : start.plus(1);
         Va destination = movesUp ? start.plus(2) : start;
+        int oldLength = 2;
+        int newLength = 1;
         callAndExpectFastLoop(
-                new Bulk.Mremap(MM, source, /* len= */ 2, /* size= */ 1, destination), FastLoop.ZAP, /* ptes= */ 2);
+                new Bulk.Mremap(MM, source, oldLength, newLength, destination), FastLoop.ZAP, /* ptes= */ 2);
         // Unmap the rest of the range.
         callAndExpectFastLoop(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }

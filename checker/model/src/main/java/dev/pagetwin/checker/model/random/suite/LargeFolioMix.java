@@ -145,7 +145,7 @@ final class LargeFolioMix {
             cleanup.tryWholeCall(new Fork(owner, child));
         }
         for (int folio = 0; folio < FOLIOS; folio++) {
-            randomiseState(anyProcess(), start.plus(folio * folioPages));
+            prepareFolio(anyProcess(), start.plus(folio * folioPages));
         }
         for (int calls = 1 + random.nextInt(3); calls > 0; calls--) {
             // Begin a call, let a few random steps race with it, and then finish it.
@@ -154,7 +154,6 @@ final class LargeFolioMix {
             takeRandomSteps();
             run.takeStepsOf(goals.finishCall(mm));
         }
-        // Read all tags back, and free everything.
         cleanup.append();
     }
 
@@ -165,12 +164,13 @@ final class LargeFolioMix {
             Va va = start.plus(first);
             Pfn page = Pfn.of(first);
             run.take(random.oneIn(3) ? new Large.Fault(mm, va, order, page) : new Pmd.Fault(mm, va, page));
-            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), /* granule= */ 0, /* tag= */ 1 + first));
+            int tag = 1 + first; // differs from folio to folio, and is never 0
+            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), /* granule= */ 0, tag));
         }
     }
 
     /** Perhaps pins the folio at address {@code first}, begins to migrate it, or swaps it out and in again. */
-    private void randomiseState(MmId mm, Va first) {
+    private void prepareFolio(MmId mm, Va first) {
         Pfn page = run.machine().alive(mm) ? run.machine().mm(mm).page(first) : null;
         Va va = first.plus(random.nextInt(folioPages));
         if (page == null) {
@@ -181,6 +181,7 @@ final class LargeFolioMix {
             run.takeIfEnabled(new Pin(mm, va, /* write= */ random.nextBoolean()));
         } else if (preparation == Preparation.BEGIN_MIGRATION) {
             run.takeIfEnabled(new Migrate.Isolate(page));
+            // If a PMD maps the folio, replace it with a migration entry.
             run.takeIfEnabled(new Pmd.Unmap(mm, first));
         } else if (preparation == Preparation.SWAP_OUT_AND_IN) {
             // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
@@ -208,8 +209,8 @@ final class LargeFolioMix {
         }
     }
 
-    /** A random number of pages below the limit. Half of the time it is rounded down to a multiple of a folio. */
-    private int randomPageCount(int limit) {
+    /** A distance of fewer than {@code limit} pages. Half of the time it is rounded down to whole folios. */
+    private int randomDistance(int limit) {
         int pages = random.nextInt(limit);
         return random.nextBoolean() ? pages : pages - pages % folioPages;
     }
@@ -217,7 +218,7 @@ final class LargeFolioMix {
     /** Draws the first step of a system call on a random range within this round's folios. */
     private Op rangeCall(MmId mm) {
         int pages = FOLIOS * folioPages;
-        int from = randomPageCount(pages);
+        int from = randomDistance(pages);
         int wantedLen = random.nextBoolean() ? 1 + random.nextInt(pages) : folioPages;
         int len = Math.min(pages - from, wantedLen);
         Va va = start.plus(from);
@@ -229,7 +230,7 @@ final class LargeFolioMix {
             case MLOCK -> new Mlock(mm, va, len);
             case DONTFORK -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
             case MREMAP -> {
-                int distance = randomPageCount(VAS);
+                int distance = randomDistance(VAS);
                 // Half of the time the range keeps its length. Otherwise it may shrink, or grow by one page.
                 int newLen = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
                 yield new Mremap(mm, va, len, newLen, Va.of((va.index() + distance) % VAS));

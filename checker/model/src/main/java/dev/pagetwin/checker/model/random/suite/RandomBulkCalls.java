@@ -23,9 +23,9 @@ import java.util.stream.Stream;
  * taken as one step. This class also draws mmap and swapon, because later bulk calls need mappings and swap space.
  *
  * @param bounds the size of the simulated machine
- * @param places the values from which the arguments are drawn
+ * @param pool the values from which the arguments are drawn
  */
-record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random) {
+record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
     /** If a call would have no effect, its arguments are drawn again, at most this many times. */
     private static final int REDRAWS = 12;
 
@@ -113,17 +113,17 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
     }
 
     private Op callOfKind(Kind kind) {
-        MmId mm = random.pick(places.mms);
-        int from = random.pick(places.addresses);
-        int to = random.pick(places.addresses);
+        MmId mm = random.pick(pool.mms);
+        int from = random.pick(pool.addresses);
+        int to = random.pick(pool.addresses);
         Va va = Va.of(Math.min(from, to));
-        int len = randomLength(Math.abs(to - from));
-        Pfn page = Pfn.of(random.pick(places.frames));
+        int len = lengthNear(Math.abs(to - from));
+        Pfn page = Pfn.of(random.pick(pool.frames));
         return switch (kind) {
             case FORK -> new Bulk.Fork(mm, processOtherThan(mm));
             case EXIT -> {
                 // The duplicates are dropped, so that all processes are equally likely to exit.
-                List<MmId> processes = places.mms.stream().distinct().toList();
+                List<MmId> processes = pool.mms.stream().distinct().toList();
                 yield new Bulk.Exit(random.pick(processes));
             }
             case MMAP -> new Mmap(mm, va, len, Prot.RW, /* mte= */ random.nextBoolean());
@@ -135,8 +135,14 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
                         len,
                         random.pick(List.of(Prot.RW, Prot.RW, Prot.RO, Prot.NONE)),
                         /* mte= */ random.nextBoolean());
-            // A long range nearly always overlaps its destination, so half of the mremaps have at most 4 pages.
-            case MREMAP -> random.nextBoolean() ? mremap(mm, va, len) : mremap(mm, Va.of(from), 1 + random.nextInt(4));
+            case MREMAP -> {
+                if (random.nextBoolean()) {
+                    yield mremap(mm, va, len);
+                }
+                // A long range nearly always overlaps its destination, so half of the mremaps use a short one.
+                int shortLen = 1 + random.nextInt(4);
+                yield mremap(mm, Va.of(from), shortLen);
+            }
             case POPULATE -> new Bulk.Populate(mm, va, len, page, /* data= */ random.nextInt(bounds.data()));
             case SET_TAGS -> {
                 // The tags imitate a heap, in which each object has one tag.
@@ -144,31 +150,38 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool places, RandomNumbers random)
                 int highestTag = random.nextInt(bounds.tags());
                 yield new Bulk.SetTags(mm, va, len, objectsPerPage, highestTag);
             }
-            case SWAP_OUT -> new Bulk.SwapOut(mm, va, len, SlotId.of(random.pick(places.slots) % bounds.slots()));
+            case SWAP_OUT -> {
+                // The pool may list slots that this machine does not have. They wrap around.
+                int firstSlot = random.pick(pool.slots) % bounds.slots();
+                yield new Bulk.SwapOut(mm, va, len, SlotId.of(firstSlot));
+            }
             case SWAP_IN -> new Bulk.SwapIn(mm, va, len, page);
             case SWAPOFF -> new Bulk.Swapoff(random.pick(bounds.deviceIds()), page);
             case SWAPON -> new Swapon(random.pick(bounds.deviceIds()));
         };
     }
 
-    /** A length of at least one page: the distance plus 0 or 1, and now and then plus up to a whole address space. */
-    private int randomLength(int distance) {
-        int extraPagesLimit = random.oneIn(OVERLONG_ONE_IN) ? bounds.vas() : 2;
-        int extraPages = random.nextInt(extraPagesLimit);
-        return Math.min(bounds.vas(), Math.max(1, distance + extraPages));
+    /**
+     * Usually {@code pages} or one more, and now and then much more. The result is between 1 and a whole address space.
+     */
+    private int lengthNear(int pages) {
+        boolean isOverlong = random.oneIn(OVERLONG_ONE_IN);
+        int extraPages = random.nextInt(isOverlong ? bounds.vas() : 2);
+        return Math.min(bounds.vas(), Math.max(1, pages + extraPages));
     }
 
     private MmId processOtherThan(MmId mm) {
         List<MmId> others =
-                places.mms.stream().filter(other -> !other.equals(mm)).toList();
+                pool.mms.stream().filter(other -> !other.equals(mm)).toList();
         return random.pick(others);
     }
 
-    /** An mremap that shrinks the range, keeps its size or adds a page. One in six resizes the range in place. */
+    /** An mremap that shrinks the range, keeps its size or adds a page. */
     private Op mremap(MmId mm, Va va, int len) {
         boolean mayShrink = random.oneIn(3);
         int newSize = mayShrink ? 1 + random.nextInt(len) : len + random.nextInt(2);
-        Va destination = random.oneIn(6) ? null : Va.of(random.pick(places.addresses));
+        boolean staysInPlace = random.oneIn(6);
+        Va destination = staysInPlace ? null : Va.of(random.pick(pool.addresses));
         return new Bulk.Mremap(mm, va, len, Math.min(bounds.vas(), newSize), destination);
     }
 }

@@ -26,23 +26,22 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Lists the random runs of the implementation's test suite. The suite is divided into {@link SuitePart}s, and each
- * non-private method here adds the runs of the part with the same name.
+ * Lists the runs of the implementation's test suite that consist mostly of random steps. The suite is divided into
+ * {@link SuitePart}s, and each non-private method here adds the runs of the part with the same name.
  *
- * <p>A run takes random steps on the specification and on a <em>design</em> (an implementation under test). Its machine
- * and its allowed operations are a <em>preset</em>. A {@link RunSchedule} is an endless series of runs for one design:
- * first replays of the steps that expose known bugs, then short runs on small machines, and a few long stress runs on
- * large machines. Each part takes a selection from such series.
+ * <p>A <em>design</em> is an implementation under test. A <em>preset</em> is a machine with its allowed operations. A
+ * {@link RunSchedule} is an endless series of runs for one design, from which {@link SuiteRuns} takes a few: replays of
+ * known bugs, short runs on small machines, and long stress runs on large machines.
  */
 final class RandomSuiteParts {
     private static final Predicate<Preset> EVERY_PRESET = preset -> true;
-    private static final Predicate<Preset> SWAPS = Preset::swapsOut;
+    private static final Predicate<Preset> HAS_SWAP = Preset::swapsOut;
     private static final Predicate<Preset> HAS_CONTPTE = preset -> ptesPerBlock(preset.bounds()) > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
 
     /** Selects the presets for ADI, the memory tagging of SPARC. */
-    private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
+    private static final Predicate<Preset> HAS_ADI = preset -> preset.name().contains("adi");
 
     /** Selects three stress runs: with many swap slots, with 64 KB pages (4096 granules), and with two swap devices. */
     private static final List<Predicate<Bounds>> SWAP_STRESS_RUNS = List.of(
@@ -55,7 +54,7 @@ final class RandomSuiteParts {
             bounds -> ptesPerBlock(bounds) == 32 && folioPages(bounds) == ptesPerBlock(bounds),
             bounds -> ptesPerBlock(bounds) > 1 && folioPages(bounds) > ptesPerBlock(bounds));
 
-    /** The built-in designs that differ from the reference only in where they keep the tags of swapped pages. */
+    /** The designs that differ from the reference only in where they keep the tags of swapped pages. */
     static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
 
     private RandomSuiteParts() {}
@@ -67,7 +66,8 @@ final class RandomSuiteParts {
         RunSchedule schedule = new RunSchedule(Reference.MTE, Compare.STATE, presets, knownBugs);
         runs.addFirstRuns(schedule, /* count= */ 4_000);
         List<Preset> easilyMissed = presetsWithUniqueOperation();
-        runs.addFirstRuns(schedule.withoutReplaysIn(easilyMissed), /* count= */ 50 * easilyMissed.size());
+        RunSchedule extraRuns = new RunSchedule(Reference.MTE, Compare.STATE, easilyMissed, /* bugRuns= */ List.of());
+        runs.addFirstRuns(extraRuns, /* count= */ 50 * easilyMissed.size());
     }
 
     /**
@@ -85,21 +85,20 @@ final class RandomSuiteParts {
                 .toList();
     }
 
-    /** Tests the built-in designs that save a page's tags while the page is in swap. */
+    /** Tests the ways of keeping a page's tags while the page is in swap. */
     static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
-            runs.addReplaysAndSample(comparingFullState(store, SWAPS), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
+            runs.addReplaysAndSample(comparingFullState(store, HAS_SWAP), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
         }
-        // The states of these designs may differ from the specification's.
-        List<Design> withOtherStates = List.of(
+        List<Design> differingFromSpecification = List.of(
                 StoreDesign.WITH_DATA, // writes the tags to swap with the data
                 StoreDesign.INLINE, // allocates nothing for a page that has the same tag throughout
                 Mte2020Design.CACHED); // restores tags in the swap cache
-        for (Design design : withOtherStates) {
-            runs.addReplaysAndSample(allowingSafeChoices(design, SWAPS), /* shortRuns= */ 30);
+        for (Design design : differingFromSpecification) {
+            runs.addReplaysAndSample(allowingSafeChoices(design, HAS_SWAP), /* shortRuns= */ 30);
         }
-        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, IS_SPARC), /* shortRuns= */ 200);
-        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, SWAPS), /* shortRuns= */ 60);
+        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, HAS_ADI), /* shortRuns= */ 200);
+        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, HAS_SWAP), /* shortRuns= */ 60);
         // The MTE swap patches of 2020, even with their fixes, rely on the kernel of that time, which frees a swap slot
         // only after it has set the PTE. So they run only in these presets.
         List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
@@ -128,7 +127,7 @@ final class RandomSuiteParts {
                 new RunSchedule(Reference.MTE, Compare.STATE, layouts, /* bugRuns= */ List.of()), /* count= */ 100);
     }
 
-    /** Tests the code that calls a design's <em>hooks</em> (its methods), with correct sample designs. */
+    /** Tests the code that calls a design's <em>hooks</em> (its methods), with designs that are known to be correct. */
     static void hookAdapters(SuiteRuns runs) {
         Design savesTagsInBuffers = loadHooks(BufferHooks.class);
         runs.addReplaysAndSample(allowingSafeChoices(savesTagsInBuffers, EVERY_PRESET), /* shortRuns= */ 40);
@@ -139,7 +138,7 @@ final class RandomSuiteParts {
         runs.addReplaysAndSample(allowingSafeChoices(foldsContpte, HAS_CONTPTE), /* shortRuns= */ 60);
 
         Design zeroesTagsWithData = loadHooks(MteScrubbing.class);
-        runs.addReplaysAndSample(allowingSafeChoices(zeroesTagsWithData, SWAPS), /* shortRuns= */ 10);
+        runs.addReplaysAndSample(allowingSafeChoices(zeroesTagsWithData, HAS_SWAP), /* shortRuns= */ 10);
 
         // The last two designs manage tag storage. The eager design releases a block as soon as no page has its tags
         // there. The lazy design keeps the block until the memory is needed for data.
@@ -147,8 +146,8 @@ final class RandomSuiteParts {
         runs.addReplaysAndSample(comparingFullState(eagerBlocks, HAS_TAG_STORAGE), /* shortRuns= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.addRunsWithSnapshots(allowingSafeChoices(lazyBlocks, HAS_TAG_STORAGE), /* count= */ 80);
-        // Compare.PROGRESS checks after each step that all memory can be freed. No other check makes the lazy design
-        // release all its unused blocks at once, so add a few such runs.
+        // Compare.PROGRESS frees all memory after each step, to look for leaks. Only that makes the lazy design release
+        // all the blocks that it has kept, so add a few such runs.
         runs.addFirstRuns(
                 RunSchedule.forPresetsMatching(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), /* count= */ 4);
     }
@@ -170,10 +169,10 @@ final class RandomSuiteParts {
         for (Design store : STORES) {
             runs.addScriptedRuns("bulk-mix", store, /* count= */ 15, BulkMix::machine, BulkMix::run);
         }
-        runs.addRunsWithSnapshots(allowingSafeChoices(Mte2020Design.CACHED, SWAPS), /* count= */ 60);
+        runs.addRunsWithSnapshots(allowingSafeChoices(Mte2020Design.CACHED, HAS_SWAP), /* count= */ 60);
         runs.addScriptedRuns("bulk-mix", Mte2020Design.CACHED, /* count= */ 30, BulkMix::machine, BulkMix::run);
         runs.addRunsWithSnapshots(comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* count= */ 30);
-        runs.addRunsWithSnapshots(allowingSafeChoices(AdiDesign.REPAIRED, IS_SPARC), /* count= */ 60);
+        runs.addRunsWithSnapshots(allowingSafeChoices(AdiDesign.REPAIRED, HAS_ADI), /* count= */ 60);
     }
 
     /** The size of a contpte block; 0 without contpte. */

@@ -5,15 +5,20 @@ import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Lists the runs of the implementation's test suite that follow hand-written scripts. The suite is divided into
- * {@link SuitePart}s, and each non-private method here adds the runs of the part with the same name. A script is given
- * by two functions: the first picks the machine's size at random, and the second takes the steps.
+ * {@link SuitePart}s, and each non-private method here adds the runs of the part with the same name. Each call of
+ * {@link SuiteRuns#addScriptedRuns} gives a label for reports, a design, the number of runs, a function that draws the
+ * machine, and the script.
  *
  * <p>A <em>design</em> is an implementation under test, and a <em>store</em> is a design that differs from the
  * reference only in where it keeps the tags of swapped pages. A <em>bulk call</em> is a whole system call on a range of
@@ -30,34 +35,40 @@ final class ScriptedSuiteParts {
         runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 300, BulkMix::machine, BulkMix::run);
         runs.addScriptedRuns("bulk-mix", Reference.MTE, /* count= */ 20, BulkMix::withTagStorage, BulkMix::run);
         runs.addScriptedRuns("bulk-mix", ContpteDesign.MERGED, /* count= */ 20, BulkMix::withContpte, BulkMix::run);
-        // SPARC's ADI restores tags PTE by PTE, so it may differ from the reference after a large folio is swapped in.
-        // Its runs therefore leave out those operations.
         runs.addScriptedRuns(
                 "bulk-mix",
                 AdiDesign.REPAIRED,
                 /* count= */ 80,
                 BulkMix::machine,
-                (run, random) -> BulkMix.run(
-                        run.restrictedTo(op -> !Ops.kindOf(op).path().equals("large-swap-in")), random));
+                ScriptedSuiteParts::bulkMixWithoutLargeSwapIn);
         runs.addScriptedRuns("bulk-edges", Reference.MTE, /* count= */ 120, BulkEdges::machine, BulkEdges::run);
         for (Design store : RandomSuiteParts.STORES) {
             runs.addScriptedRuns("bulk-edges", store, /* count= */ 30, BulkEdges::machine, BulkEdges::run);
-            // A store may keep tags in a slab, which grows in chunks of 8 KB. A chunk holds the tags of 4 pages of 64K
-            // (4096 granules), 16 of 16K, or 64 of 4K. So each of these runs needs several chunks. The first needs
-            // five, which also outgrows the slab's initial table of four chunks.
-            addBulkStress(runs, store, /* count= */ 1, /* pages= */ 20, /* granules= */ 4096);
-            addBulkStress(runs, store, /* count= */ 1, /* pages= */ 36, /* granules= */ 1024);
-            addBulkStress(runs, store, /* count= */ 1, /* pages= */ 80, /* granules= */ 256);
+            addRunsThatGrowTheSlab(runs, store);
         }
     }
 
+    /** SPARC's ADI restores tags PTE by PTE, so it may differ from the reference after a large folio is swapped in. */
+    private static void bulkMixWithoutLargeSwapIn(LiveRun run, RandomNumbers random) {
+        Predicate<Op> isLargeSwapIn = op -> Ops.kindOf(op).path().equals("large-swap-in");
+        BulkMix.run(run.restrictedTo(isLargeSwapIn.negate()), random);
+    }
+
     /**
-     * Checks that bulk calls do use their fast loops: {@link FastLoopCheck} counts the PTEs that each loop handles. The
-     * fast loop of swap-in must know which slots have no saved tags, so only the stores that can tell it are used.
+     * A store may keep tags in a slab, which grows in chunks of 8 KB and lists them in a table that starts with room
+     * for four. There is one run for each page size: 64K, 16K and 4K.
      */
+    private static void addRunsThatGrowTheSlab(SuiteRuns runs, Design store) {
+        addBulkStress(runs, store, /* count= */ 1, /* pages= */ 20, /* granules= */ 4096); // 5 chunks: the table grows
+        addBulkStress(runs, store, /* count= */ 1, /* pages= */ 36, /* granules= */ 1024); // 3 chunks
+        addBulkStress(runs, store, /* count= */ 1, /* pages= */ 80, /* granules= */ 256); // 2 chunks
+    }
+
+    /** Checks that bulk calls do use their fast loops: {@link FastLoopCheck} counts the PTEs that each loop handles. */
     static void fastLoops(SuiteRuns runs) {
-        for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
-            runs.addScriptedRuns("bulk-plain", design, /* count= */ 8, FastLoopCheck::machine, FastLoopCheck::run);
+        // The fast loop of swap-in asks the store whether a slot has saved tags. These two stores can answer that.
+        for (Design store : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
+            runs.addScriptedRuns("bulk-plain", store, /* count= */ 8, FastLoopCheck::machine, FastLoopCheck::run);
         }
     }
 
@@ -66,18 +77,39 @@ final class ScriptedSuiteParts {
                 "large-folios", Reference.MTE, /* count= */ 200, LargeFolioMix::machine, LargeFolioMix::run);
     }
 
+    /** Tests the code that runs only when a data structure grows beyond a certain size. */
     static void sizeThresholds(SuiteRuns runs) {
-        // MteSpilled keeps the saved tags of a given number of pages in memory, and spills the rest to a file. It lists
-        // the pages in memory in a queue, which has to grow if there are more than 16.
+        addRunsThatSpillTags(runs);
+        addRunsWithFrameTagsInSlab(runs);
+        runs.addScriptedRuns(
+                "many-ptes",
+                Reference.MTE,
+                /* count= */ 1,
+                SizeThresholdScripts::manyPtes,
+                SizeThresholdScripts::shareAndPin);
+        runs.addScriptedRuns(
+                "wide-counts",
+                Reference.MTE,
+                /* count= */ 1,
+                SizeThresholdScripts::wideCounts,
+                SizeThresholdScripts::shareWidely);
+    }
+
+    /**
+     * {@link MteSpilled} keeps the saved tags of a given number of pages in memory, and spills the rest to a file. It
+     * lists the pages in memory in a queue, which has to grow if there are more than 16.
+     */
+    private static void addRunsThatSpillTags(SuiteRuns runs) {
         for (int pagesInMemory : List.of(0, 3, 24)) {
             String constructorArguments = "(" + pagesInMemory + ")";
             Design store = SuiteDesigns.load(MteSpilled.class, constructorArguments);
             addBulkStress(runs, store, /* count= */ 2, /* pages= */ 80, /* granules= */ 4);
             runs.addScriptedRuns("bulk-mix", store, /* count= */ 10, BulkMix::machine, BulkMix::run);
         }
-        // Some data structures change their form above a size, such as from an array to a hash table. The machines of
-        // SizeThresholdScripts lie just above these sizes.
-        // First, enough 64K pages that the tags of the page frames move from a flat array to a slab.
+    }
+
+    /** Uses so many 64K pages that the tags of the page frames no longer fit in a flat array, and go to a slab. */
+    private static void addRunsWithFrameTagsInSlab(SuiteRuns runs) {
         runs.addScriptedRuns(
                 "slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::slabOfTags, BulkMix::run);
         runs.addScriptedRuns(
@@ -86,20 +118,6 @@ final class ScriptedSuiteParts {
                 /* count= */ 1,
                 BulkStress.machine(SizeThresholdScripts.FRAMES_FOR_SLAB, SizeThresholdScripts.GRANULES_64K),
                 BulkStress::run);
-        // Then so many PTEs that pins and shmem offsets move to hash tables.
-        runs.addScriptedRuns(
-                "many-ptes",
-                Reference.MTE,
-                /* count= */ 1,
-                SizeThresholdScripts::manyPtes,
-                SizeThresholdScripts::shareAndPin);
-        // Last, a folio whose reference count outgrows a byte.
-        runs.addScriptedRuns(
-                "wide-counts",
-                Reference.MTE,
-                /* count= */ 1,
-                SizeThresholdScripts::wideCounts,
-                SizeThresholdScripts::shareWidely);
     }
 
     private static void addBulkStress(SuiteRuns runs, Design store, int count, int pages, int granules) {

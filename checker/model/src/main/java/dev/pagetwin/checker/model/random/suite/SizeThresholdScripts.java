@@ -28,9 +28,15 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Machines and test scripts for the large forms of the implementation's data structures. Some structures switch to
- * another representation above a size, such as from an array to a hash table. All other test machines lie below these
- * thresholds, and the machines here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs them.
+ * Machines and test scripts for data structures that change their representation above a certain size. All other test
+ * machines lie below these sizes, and the machines here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs
+ * them. There are three cases:
+ *
+ * <ul>
+ *   <li>With many frames, their tags move from a flat array to a slab.
+ *   <li>With many PTEs, pins and shmem offsets move from arrays to hash tables.
+ *   <li>With a large folio, a reference count no longer fits in a byte.
+ * </ul>
  */
 final class SizeThresholdScripts {
     /** The number of granules in a 64K page. A granule is the 16 bytes that share one tag. */
@@ -46,9 +52,9 @@ final class SizeThresholdScripts {
     static final int FRAMES_FOR_SLAB = TagMemory.FLAT / TAG_BYTES_64K + 4;
 
     /** The order of a folio whose reference count outgrows a byte once two processes map it. */
-    private static final int WIDE_ORDER = 7;
+    private static final int FOLIO_ORDER = 7;
 
-    private static final int WIDE_FOLIO_PAGES = 1 << WIDE_ORDER;
+    private static final int FOLIO_PAGES = 1 << FOLIO_ORDER;
 
     private SizeThresholdScripts() {}
 
@@ -57,15 +63,12 @@ final class SizeThresholdScripts {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
     }
 
-    /**
-     * The machine for {@link #shareAndPin}. It has just over {@link SparseIntArray#MAX_DENSE_LENGTH} PTEs in all, so
-     * pins and shmem offsets are kept in hash tables instead of arrays. To speed up scans, the implementation also
-     * counts PTEs in blocks of 512 and in groups of 128 blocks. Here the last process reaches into a second group.
-     */
+    /** The machine for {@link #shareAndPin}. Its PTEs just outnumber {@link SparseIntArray#MAX_DENSE_LENGTH}. */
     static Bounds manyPtes(RandomNumbers random) {
+        int ptesPerProcess = Va.MAX;
         return new Bounds(
-                        /* mms= */ SparseIntArray.MAX_DENSE_LENGTH / Va.MAX + 1,
-                        /* vas= */ Va.MAX,
+                        /* mms= */ SparseIntArray.MAX_DENSE_LENGTH / ptesPerProcess + 1,
+                        /* vas= */ ptesPerProcess,
                         /* pages= */ 8,
                         /* slots= */ 8,
                         /* granules= */ 1,
@@ -76,55 +79,61 @@ final class SizeThresholdScripts {
     }
 
     /**
-     * Maps shmem at both ends of an address space, and private pages across the boundary between two blocks of PTEs.
-     * Then hands the mappings to the last process by fork, and pins a page there. A {@code Snapshot} step saves and
-     * restores the implementation's state.
+     * Creates shmem mappings and a pin, so that both hash tables get entries. Forks hand the mappings to the last
+     * process, which has the highest PTEs of the machine. Each {@code Snapshot} step saves and restores the
+     * implementation's state.
      */
     static void shareAndPin(LiveRun run, RandomNumbers random) {
         Bounds bounds = run.machine().bounds();
         // Any process but the first and the last.
         MmId parent = MmId.of(1 + random.nextInt(bounds.mms() - 2));
-        MmId last = MmId.of(bounds.mms() - 1);
-        MmId neighbour = MmId.of(parent.index() - 1);
-        Va top = Va.of(bounds.vas() - 1);
-        // The last address in a block of PTEs, so that a range from here crosses into the next block.
-        Va blockEnd = Va.of(PageTables.BLOCK * (1 + random.nextInt(4)) - 1);
-        List.of(
-                        new Bulk.Snapshot(),
-                        // Replace the initial process by the parent.
-                        new Fork(MmId.of(0), parent),
-                        new Exit(MmId.of(0)),
-                        new Shmem.Mmap(parent, Va.of(0), /* len= */ 2, Offset.of(1), Prot.RW, /* mte= */ true),
-                        new Shmem.Mmap(parent, top, /* len= */ 1, Offset.of(3), Prot.RW, /* mte= */ false),
-                        // Fill three private pages, and swap out the first two.
-                        new Mmap(parent, blockEnd, /* len= */ 3, Prot.RW, /* mte= */ true),
-                        new Bulk.Populate(parent, blockEnd, /* len= */ 3, Pfn.of(0), /* data= */ 1),
-                        new Bulk.SwapOut(parent, blockEnd, /* len= */ 2, SlotId.of(0)),
-                        new Bulk.Fork(parent, neighbour),
-                        new Bulk.Fork(neighbour, last),
-                        new Bulk.Exit(neighbour),
-                        new Bulk.Snapshot(),
-                        new Bulk.Exit(parent),
-                        // Only the last process is left. Make the third page exclusive to it, and pin that page.
-                        new Cow.Reuse(last, blockEnd.plus(2)),
-                        new Pin(last, blockEnd.plus(2), /* write= */ true),
-                        new Bulk.Snapshot(),
-                        new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)))
-                .forEach(run::take);
+        MmId child = MmId.of(parent.index() - 1);
+        MmId grandchild = MmId.of(bounds.mms() - 1);
+        // The implementation counts PTEs in blocks. Three pages from this address on cross into the next block.
+        Va privateStart = Va.of(PageTables.BLOCK * (1 + random.nextInt(4)) - 1);
+        Va residentPage = privateStart.plus(2);
+        Va lastAddress = Va.of(bounds.vas() - 1);
+
+        // Replace the initial process by the parent.
+        run.take(new Bulk.Snapshot());
+        run.take(new Fork(MmId.of(0), parent));
+        run.take(new Exit(MmId.of(0)));
+
+        // Map shmem at the parent's first and last PTEs, which lie next to the PTEs of other processes.
+        run.take(new Shmem.Mmap(parent, Va.of(0), /* len= */ 2, Offset.of(1), Prot.RW, /* mte= */ true));
+        run.take(new Shmem.Mmap(parent, lastAddress, /* len= */ 1, Offset.of(3), Prot.RW, /* mte= */ false));
+
+        // Fill three private pages, and swap out the first two.
+        run.take(new Mmap(parent, privateStart, /* len= */ 3, Prot.RW, /* mte= */ true));
+        run.take(new Bulk.Populate(parent, privateStart, /* len= */ 3, Pfn.of(0), /* data= */ 1));
+        run.take(new Bulk.SwapOut(parent, privateStart, /* len= */ 2, SlotId.of(0)));
+
+        // Copy the mappings down to lower PTEs, and then up to the highest. Leave only the grandchild alive.
+        run.take(new Bulk.Fork(parent, child));
+        run.take(new Bulk.Fork(child, grandchild));
+        run.take(new Bulk.Exit(child));
+        run.take(new Bulk.Snapshot());
+        run.take(new Bulk.Exit(parent));
+
+        // The forks have write-protected the resident page. A write fault reuses it, so it can be pinned for writing.
+        run.take(new Cow.Reuse(grandchild, residentPage));
+        run.take(new Pin(grandchild, residentPage, /* write= */ true));
+        run.take(new Bulk.Snapshot());
+        run.take(new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)));
     }
 
     /** The machine for {@link #shareWidely}, with room for two folios of 128 pages. */
     static Bounds wideCounts(RandomNumbers random) {
         return new Bounds(
                         /* mms= */ 3,
-                        /* vas= */ 2 * WIDE_FOLIO_PAGES,
-                        /* pages= */ 2 * WIDE_FOLIO_PAGES,
+                        /* vas= */ 2 * FOLIO_PAGES,
+                        /* pages= */ 2 * FOLIO_PAGES,
                         /* slots= */ 1,
                         /* granules= */ 1,
                         /* tags= */ 16,
                         /* data= */ 16,
                         Profile.DEFAULT)
-                .withOrder(WIDE_ORDER);
+                .withOrder(FOLIO_ORDER);
     }
 
     /**
@@ -133,11 +142,11 @@ final class SizeThresholdScripts {
      */
     static void shareWidely(LiveRun run, RandomNumbers random) {
         MmId mm = MmId.of(0);
-        int pages = WIDE_FOLIO_PAGES;
+        int pages = FOLIO_PAGES;
         Va va = Va.of(pages);
         List<Op> calls = List.of(
                 new Mmap(mm, va, pages, Prot.RW, /* mte= */ true),
-                new Large.Fault(mm, va, WIDE_ORDER, /* page= */ Pfn.of(pages)),
+                new Large.Fault(mm, va, FOLIO_ORDER, /* page= */ Pfn.of(pages)),
                 new Bulk.Fork(mm, MmId.of(1)),
                 // Unmap one page in a single call, and the next page in two steps: Munmap begins, and Zap finishes.
                 new Bulk.Munmap(mm, va, /* len= */ 1),

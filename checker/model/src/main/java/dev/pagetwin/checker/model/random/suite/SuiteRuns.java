@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
@@ -36,8 +37,8 @@ final class SuiteRuns {
     private static final int STEPS_PER_SNAPSHOT = 3;
 
     /**
-     * Runs with snapshots skip this many of a schedule's short runs. Some of the skipped runs try out races by
-     * repeating their steps on the implementation alone, which cannot be combined with snapshots.
+     * Runs with snapshots start this far into a schedule's short runs. The first short runs may include some that test
+     * races by repeating steps on the implementation alone, and that does not work with snapshots.
      */
     private static final int SHORT_RUNS_SKIPPED = 1_000;
 
@@ -96,9 +97,8 @@ final class SuiteRuns {
             int phase = number % STEPS_PER_SNAPSHOT;
             Consumer<LiveRun> script = run -> {
                 run.take(new Bulk.Snapshot());
-                LiveRun withSnapshots =
-                        run.withNoOpStep(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
-                original.script().accept(withSnapshots);
+                IntPredicate isSnapshotDue = stepsSoFar -> stepsSoFar % STEPS_PER_SNAPSHOT == phase;
+                original.script().accept(run.withNoOpStep(new Bulk.Snapshot(), isSnapshotDue));
             };
             runs.add(new PlannedRun(
                     original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, script));
@@ -120,14 +120,13 @@ final class SuiteRuns {
             BiConsumer<LiveRun, RandomNumbers> script) {
         for (int number = 0; number < count; number++) {
             long runSeed = nextSeed();
-            // The machine is drawn from the complement of the seed, to be independent of the script's draws.
-            Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
+            // The machine gets another seed than the script, so that their random draws are independent.
+            long machineSeed = ~runSeed;
+            Bounds bounds = machine.apply(RandomNumbers.of(machineSeed));
             // Adopt the design's own settings for when tags are saved and zeroed.
             Preset preset = DesignPresets.withProfileOfDesign(presetWithAllOperations(name, bounds), design);
-            // Some designs need not have the reference's exact states: the suite's sample designs, and CACHED, which
-            // restores tags in the swap cache. REFINEMENT lets them make other choices, as long as these are safe.
-            boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
-            Compare compare = mayDifferFromReference ? Compare.REFINEMENT : Compare.STATE;
+            Compare compare = mayDifferFromReference(design) ? Compare.REFINEMENT : Compare.STATE;
+            // FRESH says that the steps are newly generated, and not replayed from an earlier run.
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
                     // Comparing the whole states of a large machine is slow, so do it only every few steps.
@@ -137,6 +136,13 @@ final class SuiteRuns {
                 Cleanup.appendTo(run);
             }));
         }
+    }
+
+    /** Whether the design may make other choices than the reference, as long as these are safe. */
+    private static boolean mayDifferFromReference(Design design) {
+        boolean isLoadedLikeUserClass = SuiteDesigns.contains(design);
+        boolean restoresTagsInSwapCache = design == Mte2020Design.CACHED;
+        return isLoadedLikeUserClass || restoresTagsInSwapCache;
     }
 
     private long nextSeed() {
