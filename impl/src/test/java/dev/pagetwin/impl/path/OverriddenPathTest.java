@@ -105,13 +105,13 @@ class OverriddenPathTest {
                 FORGETS_MAP_COUNT,
                 Paths.REFERENCE.with(Fork.class, core -> new Fork(core) {
                     @Override
-                    protected boolean duplicate(int slot) {
+                    protected boolean trySwapDuplicate(int slot) {
                         return true;
                     }
                 }),
                 Paths.REFERENCE.with(Cow.class, core -> new Cow(core) {
                     @Override
-                    protected boolean unchanged(long pte, int from) {
+                    protected boolean stillMapsSourceReadOnly(long pte, int from) {
                         return true;
                     }
                 }),
@@ -128,7 +128,7 @@ class OverriddenPathTest {
                 }),
                 Paths.REFERENCE.with(Readahead.class, core -> new Readahead(core) {
                     @Override
-                    protected Rejection unreadable(int slot) {
+                    protected Rejection reasonNotToRead(int slot) {
                         return null;
                     }
                 }),

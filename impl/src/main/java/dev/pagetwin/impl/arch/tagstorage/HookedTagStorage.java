@@ -125,7 +125,7 @@ public final class HookedTagStorage extends TagStorage {
     /** If the frame lies in a block that the design still holds, asks the design to release that block. */
     @Override
     public void beforeAllocation(@PfnNo int frame) {
-        if (isStorage(frame) && isTaken(blockAround(frame))) {
+        if (isStorageFrame(frame) && isTaken(blockAround(frame))) {
             design.reclaim(blockAround(frame));
         }
     }
@@ -183,7 +183,7 @@ public final class HookedTagStorage extends TagStorage {
     private boolean shouldBeReleased(@PfnNo int block) {
         if (hasReclaimHook) {
             // The design may keep a block without users, but only until data moves in.
-            return isStorage(block) && !empty(block);
+            return isStorageFrame(block) && !empty(block);
         }
         // Nothing will ever ask this design for the block, so it must release the block with its last user.
         return isDynamic() && hasNoUsers(block);

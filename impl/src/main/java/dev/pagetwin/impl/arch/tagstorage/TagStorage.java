@@ -123,7 +123,7 @@ public class TagStorage {
     }
 
     /** Whether the frame is tag storage. */
-    public boolean isStorage(@PfnNo int frame) {
+    public boolean isStorageFrame(@PfnNo int frame) {
         return isDynamic() && layout.blockAround(frame) != Ids.NO_PFN;
     }
 
@@ -142,7 +142,7 @@ public class TagStorage {
      * @param anyTaggedVma whether any process has a {@code VM_MTE} VMA
      */
     public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
-        if (!isStorage(frame)) {
+        if (!isStorageFrame(frame)) {
             return false;
         }
         boolean allReserved = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedVma);

@@ -19,7 +19,7 @@ public class DirtyPte extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.mms.setAccessFlags(mm, va, dirtied(k.mms.pte(mm, va)));
+        k.mms.setAccessFlags(mm, va, pteAfterFault(k.mms.pte(mm, va)));
         return ResultCode.OK;
     }
 
@@ -42,7 +42,7 @@ public class DirtyPte extends KernelPath {
     }
 
     /** The new PTE, with the permissions of the old. */
-    protected long dirtied(long pte) {
+    protected long pteAfterFault(long pte) {
         return PteCodec.mkDirty(PteCodec.mkYoung(pte));
     }
 }

@@ -175,7 +175,7 @@ public class Cow extends KernelPath {
         @PfnNo int from = k.calls.cowSource(mm);
         @PfnNo int to = k.calls.page(mm);
         long pte = k.mms.pte(mm, va);
-        boolean unchanged = unchanged(pte, from);
+        boolean unchanged = stillMapsSourceReadOnly(pte, from);
         if (unchanged) {
             replace(mm, va, pte, from, to);
         } else {
@@ -188,7 +188,7 @@ public class Cow extends KernelPath {
     }
 
     /** Rechecks under the page table lock that the PTE still maps the source page read-only. */
-    protected boolean unchanged(long pte, @PfnNo int from) {
+    protected boolean stillMapsSourceReadOnly(long pte, @PfnNo int from) {
         return PteCodec.isPresent(pte) && PteCodec.pfn(pte) == from && PteCodec.prot(pte) == Prot.RO;
     }
 

@@ -97,7 +97,7 @@ public class Fork extends KernelPath {
         }
         if (swapped) {
             // The child's swap entry raises the slot's swap count. The fork fails if that is impossible.
-            boolean duplicated = !dupFails && duplicate(k.swap.slot(pte));
+            boolean duplicated = !dupFails && trySwapDuplicate(k.swap.slot(pte));
             if (!duplicated) {
                 return abort(mm, child);
             }
@@ -140,7 +140,7 @@ public class Fork extends KernelPath {
     }
 
     /** {@code swap_duplicate} for the child. Returns false if the swap count cannot be raised. */
-    protected boolean duplicate(@SlotNo int slot) {
+    protected boolean trySwapDuplicate(@SlotNo int slot) {
         return k.swap.duplicate(slot);
     }
 

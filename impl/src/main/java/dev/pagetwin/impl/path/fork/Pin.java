@@ -48,7 +48,7 @@ public class Pin extends KernelPath {
 
     /** Whether the page lies in tag storage, and so fails {@code folio_is_longterm_pinnable}. */
     protected boolean refusesLongTerm(@PfnNo int pfn) {
-        return k.storage.isStorage(pfn);
+        return k.storage.isStorageFrame(pfn);
     }
 
     /** Takes a reference and a pin on the mapped page, and records the pin under its address. */

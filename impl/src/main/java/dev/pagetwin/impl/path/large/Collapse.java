@@ -235,14 +235,14 @@ public class Collapse extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int to = k.calls.page(mm);
-        abandonSources(mm, k.calls.va(mm), k.calls.last(mm));
+        unlockSourcesAfterAbort(mm, k.calls.va(mm), k.calls.last(mm));
         k.calls.end(mm);
         k.release.put(to);
         return ResultCode.OK;
     }
 
     /** Unlocks the sources of an aborted collapse. This is separate so that a subclass can break the abort alone. */
-    protected void abandonSources(int mm, @VpnNo int first, @VpnNo int last) {
+    protected void unlockSourcesAfterAbort(int mm, @VpnNo int first, @VpnNo int last) {
         unlockSources(mm, first, last);
     }
 

@@ -209,7 +209,7 @@ public class LargeSwapIn extends KernelPath {
             return ResultCode.failed(Errno.EAGAIN);
         }
         boolean isFaultOutdated = !folioHoldsSlot || !swapIn.pteSame(mm, va, slot);
-        if (isFaultOutdated || inUse(pfn)) {
+        if (isFaultOutdated || mustStayInSwapCache(pfn)) {
             // The path for a single page handles both: it fails an outdated fault, and otherwise maps just one page.
             return swapIn.finishFault(mm, writable);
         }
@@ -264,7 +264,7 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /** Whether the folio must stay in the swap cache: it is mapped, dirty or under writeback. */
-    protected boolean inUse(@PfnNo int pfn) {
+    protected boolean mustStayInSwapCache(@PfnNo int pfn) {
         return k.frames.folioMapcount(pfn) > 0 || k.frames.dirty(pfn) || k.frames.writeback(pfn);
     }
 

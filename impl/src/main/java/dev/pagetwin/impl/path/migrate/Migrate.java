@@ -153,7 +153,7 @@ public class Migrate extends KernelPath {
         long migrationEntry = PteCodec.migration(pfn, migrationType(pte, exclusive), PteCodec.isDirty(cleared));
         k.mms.setPte(mm, va, migrationEntry);
         k.frames.removeRmap(pfn);
-        putMapping(pfn);
+        dropReferenceOfPte(pfn);
         return ResultCode.OK;
     }
 
@@ -190,7 +190,7 @@ public class Migrate extends KernelPath {
     }
 
     /** Drops the reference of a removed mapping. */
-    protected void putMapping(@PfnNo int pfn) {
+    protected void dropReferenceOfPte(@PfnNo int pfn) {
         k.release.put(pfn);
     }
 
@@ -444,13 +444,13 @@ public class Migrate extends KernelPath {
      */
     protected long pteAfterMigration(long entry, @PfnNo int pfn, byte vma) {
         // A shared mapping has no copy-on-write, so only its VMA limits it.
-        Prot limit = VmaFlags.shared(vma) ? Prot.RW : maxProt(entry);
+        Prot limit = VmaFlags.shared(vma) ? Prot.RW : protAllowedBy(entry);
         Prot prot = VmaFlags.prot(vma).min(limit);
         return PteCodec.present(pfn, prot, isRemappedAsTagged(pfn, vma), PteCodec.migrationDirty(entry));
     }
 
     /** The highest protection that the migration entry allows. */
-    protected Prot maxProt(long entry) {
+    protected Prot protAllowedBy(long entry) {
         return PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
     }
 

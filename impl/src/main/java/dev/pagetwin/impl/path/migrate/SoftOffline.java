@@ -33,7 +33,7 @@ public class SoftOffline extends KernelPath {
         // Dropping the reference that migration held frees the old frame.
         k.release.unlockAndPut(pfn);
         k.release.unlockAndPut(destination);
-        takeOffBuddy(pfn);
+        retireFreeFrame(pfn);
         return ResultCode.OK;
     }
 
@@ -66,7 +66,7 @@ public class SoftOffline extends KernelPath {
     }
 
     /** {@code take_page_off_buddy}: retires a free frame, by allocating it and leaving it locked for ever. */
-    protected void takeOffBuddy(@PfnNo int pfn) {
+    protected void retireFreeFrame(@PfnNo int pfn) {
         k.frames.allocate(pfn);
         k.frames.setLock(pfn, FolioLock.OFFLINE);
     }

@@ -15,7 +15,7 @@ public class Readahead extends KernelPath {
     }
 
     public long readahead(@SlotNo int slot, @PfnNo int pfn) {
-        Rejection rejection = unreadable(slot);
+        Rejection rejection = reasonNotToRead(slot);
         if (rejection == null) {
             rejection = k.guards.canAllocate(pfn, /* tagged= */ false);
         }
@@ -36,7 +36,7 @@ public class Readahead extends KernelPath {
         k.release.put(pfn);
     }
 
-    protected @Nullable Rejection unreadable(@SlotNo int slot) {
+    protected @Nullable Rejection reasonNotToRead(@SlotNo int slot) {
         return k.guards.canReadSlot(slot);
     }
 }

@@ -234,7 +234,7 @@ public class Reclaim extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         rejection = requireIsolated(pfn);
         if (rejection == null) {
-            rejection = notMlocked(mm, va);
+            rejection = rejectIfMlocked(mm, va);
         }
         if (rejection != null) {
             return rejection;
@@ -248,7 +248,7 @@ public class Reclaim extends KernelPath {
     }
 
     /** Requires a VMA without {@code VM_LOCKED}. */
-    protected @Nullable Rejection notMlocked(int mm, @VpnNo int va) {
+    protected @Nullable Rejection rejectIfMlocked(int mm, @VpnNo int va) {
         return k.guards.requireNoMlock(mm, va, /* len= */ 1);
     }
 

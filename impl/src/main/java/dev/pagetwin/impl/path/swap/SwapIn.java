@@ -210,7 +210,7 @@ public class SwapIn extends KernelPath {
     private void abandonPage(@PfnNo int pfn, @SlotNo int slot, boolean bypass) {
         k.release.put(pfn);
         if (bypass) {
-            unclaim(slot);
+            clearHasCache(slot);
         }
     }
 
@@ -259,7 +259,7 @@ public class SwapIn extends KernelPath {
         install(mm, va, slot, pfn, allowWrite);
         swapFree(slot);
         if (bypass) {
-            unclaim(slot);
+            clearHasCache(slot);
         }
     }
 
@@ -303,7 +303,7 @@ public class SwapIn extends KernelPath {
     }
 
     /** {@code swapcache_clear}: releases the slot that a bypass has claimed. */
-    protected void unclaim(@SlotNo int slot) {
+    protected void clearHasCache(@SlotNo int slot) {
         k.release.clearHasCache(slot);
     }
 

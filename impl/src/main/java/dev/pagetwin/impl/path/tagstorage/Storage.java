@@ -212,7 +212,7 @@ public class Storage extends KernelPath {
      * begins to migrate, because other frames may have blocks that can be emptied.
      */
     private long giveUp(int mm, @PfnNo int pfn, int why) {
-        abort(pfn, why);
+        rollBackReservation(pfn, why);
         Errno errno = why == SIGNAL ? Errno.EINTR : Errno.ENOMEM;
         boolean isNewFolio = k.calls.allocating(mm);
         k.calls.end(mm);
@@ -243,7 +243,7 @@ public class Storage extends KernelPath {
      * Rolls back the reservation, as {@code reserve_tag_storage} does at its label {@code out_error}. {@code why} is
      * passed only for the use of subclasses.
      */
-    protected void abort(@PfnNo int pfn, int why) {
+    protected void rollBackReservation(@PfnNo int pfn, int why) {
         k.storage.abortReservation(pfn);
     }
 

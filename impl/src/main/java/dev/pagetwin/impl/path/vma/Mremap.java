@@ -201,7 +201,7 @@ public class Mremap extends KernelPath {
         if (!k.calls.is(mm, CallKind.MOVING) || hasBegunMovingPtes(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
-        @VpnNo int va = firstPopulatedToClear(mm);
+        @VpnNo int va = nextPteToZap(mm);
         if (va != Ids.NO_VPN) {
             k.zap.zapPteOrPmd(mm, va, ZapReason.MUNMAP);
         }
@@ -215,7 +215,7 @@ public class Mremap extends KernelPath {
     }
 
     /** The lowest populated PTE of the destination and the truncated tail, or {@link Ids#NO_VPN}. */
-    protected @VpnNo int firstPopulatedToClear(int mm) {
+    protected @VpnNo int nextPteToZap(int mm) {
         int from = k.calls.va(mm);
         int to = k.calls.mremapDestination(mm);
         int oldLen = k.calls.mremapOldLength(mm);
@@ -230,7 +230,7 @@ public class Mremap extends KernelPath {
 
     /** If no PTE is left to zap, creates the destination's VMA and starts to move PTEs. Otherwise does nothing. */
     public void beginMovingIfCleared(int mm) {
-        if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
+        if (nextPteToZap(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
             int newLen = k.calls.mremapNewLength(mm);
             addVma(mm, k.calls.mremapDestination(mm), newLen, /* template= */ from, /* offsetFromTemplate= */ 0);

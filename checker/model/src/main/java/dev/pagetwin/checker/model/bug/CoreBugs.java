@@ -60,7 +60,7 @@ final class CoreBugs {
             mteBug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .replacing(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected boolean duplicate(int slot) {
+                        protected boolean trySwapDuplicate(int slot) {
                             return true;
                         }
                     }),
@@ -128,7 +128,7 @@ final class CoreBugs {
             mteBug("fork", "cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
                     .replacing(Cow.class, k -> new Cow(k) {
                         @Override
-                        protected boolean unchanged(long pte, int from) {
+                        protected boolean stillMapsSourceReadOnly(long pte, int from) {
                             // The correct method rechecks the PTE under the page table lock.
                             return true;
                         }
@@ -182,8 +182,8 @@ final class CoreBugs {
             mteBug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage")
                     .replacing(Readahead.class, k -> new Readahead(k) {
                         @Override
-                        protected @Nullable Rejection unreadable(int slot) {
-                            Rejection rejection = super.unreadable(slot);
+                        protected @Nullable Rejection reasonNotToRead(int slot) {
+                            Rejection rejection = super.reasonNotToRead(slot);
                             // Null means that the slot may be read.
                             return rejection == Rejection.CACHED ? null : rejection;
                         }

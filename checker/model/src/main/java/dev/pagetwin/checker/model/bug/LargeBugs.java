@@ -170,7 +170,7 @@ final class LargeBugs {
             mteBug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
                     .replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
-                        protected void abandonSources(int mm, int first, int last) {}
+                        protected void unlockSourcesAfterAbort(int mm, int first, int last) {}
                     }),
             // A write fault reuses a large folio that the child still maps.
             mteBug("large", "large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
@@ -201,7 +201,7 @@ final class LargeBugs {
             mteBug("large", "large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
                     .replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
-                        protected boolean inUse(int pfn) {
+                        protected boolean mustStayInSwapCache(int pfn) {
                             return false;
                         }
                     }));

@@ -55,7 +55,7 @@ final class MadviseBugs {
             mteBug("access", "dirty-pte-makes-writable", "swap+madv-free", AGREEMENT)
                     .replacing(DirtyPte.class, k -> new DirtyPte(k) {
                         @Override
-                        protected long dirtied(long pte) {
+                        protected long pteAfterFault(long pte) {
                             return PteCodec.present(
                                     PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
                         }
@@ -124,7 +124,7 @@ final class MadviseBugs {
             mteBug("migrate", "offline-frees-page", "swap+migration", AGREEMENT)
                     .replacing(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
-                        protected void takeOffBuddy(int pfn) {}
+                        protected void retireFreeFrame(int pfn) {}
                     }),
             // Soft offline finishes with a migration entry still in place.
             mteBug("migrate", "offline-forgets-migration-entries", "swap+migration", "MigrationEntryPageIsLocked")
@@ -138,7 +138,7 @@ final class MadviseBugs {
             mteBug("swap", "unmap-ignores-mlock", "swap+fork+mlock", "MlockedPageStays")
                     .replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
-                        protected @Nullable Rejection notMlocked(int mm, int va) {
+                        protected @Nullable Rejection rejectIfMlocked(int mm, int va) {
                             // Null means that the unmap may go ahead.
                             return null;
                         }

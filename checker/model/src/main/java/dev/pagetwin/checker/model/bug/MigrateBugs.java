@@ -80,7 +80,7 @@ final class MigrateBugs {
             mteBug("migrate", "remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
-                        protected Prot maxProt(long entry) {
+                        protected Prot protAllowedBy(long entry) {
                             return Prot.RW;
                         }
                     }),
@@ -153,7 +153,7 @@ final class MigrateBugs {
             mteBug("migrate", "migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
                     .replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
-                        protected void putMapping(int pfn) {}
+                        protected void dropReferenceOfPte(int pfn) {}
                     }),
             // Zapping a migration entry frees the page under migration.
             mteBug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT)

@@ -52,8 +52,8 @@ final class MremapBugs {
             mteBug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT)
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected int firstPopulatedToClear(int mm) {
-                            int va = super.firstPopulatedToClear(mm);
+                        protected int nextPteToZap(int mm) {
+                            int va = super.nextPteToZap(mm);
                             // NO_VPN means that nothing is left to zap.
                             return isInDestination(k, mm, va) ? Ids.NO_VPN : va;
                         }
@@ -63,8 +63,8 @@ final class MremapBugs {
                     // The reverse of the previous bug: zap the destination, but not the tail.
                     .replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected int firstPopulatedToClear(int mm) {
-                            int va = super.firstPopulatedToClear(mm);
+                        protected int nextPteToZap(int mm) {
+                            int va = super.nextPteToZap(mm);
                             return isInDestination(k, mm, va) ? va : Ids.NO_VPN;
                         }
                     }),

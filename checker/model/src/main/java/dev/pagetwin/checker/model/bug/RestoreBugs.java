@@ -67,7 +67,7 @@ final class RestoreBugs {
                             swapFree(slot);
                             if (bypass) {
                                 // A swap-in that bypasses the swap cache has set SWAP_HAS_CACHE, to keep others out.
-                                unclaim(slot);
+                                clearHasCache(slot);
                             }
                             restore(slot, pfn, bypass);
                             install(mm, va, slot, pfn, writable);

@@ -64,8 +64,8 @@ final class StorageBugs {
                     .withOrigin("derived from RFC v2 of " + PatchSubjects.TAG_STORAGE)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected void abort(@PfnNo int pfn, int reason) {
-                            super.abort(pfn, reason);
+                        protected void rollBackReservation(@PfnNo int pfn, int reason) {
+                            super.rollBackReservation(pfn, reason);
                             if (reason == SIGNAL) {
                                 k.frames.setReserved(pfn, true);
                             }
@@ -75,7 +75,7 @@ final class StorageBugs {
             tagStorageBug("tagstorage-failed-claim-keeps-blocks", "tag-storage+mprotect+migration", AGREEMENT)
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected void abort(@PfnNo int pfn, int reason) {}
+                        protected void rollBackReservation(@PfnNo int pfn, int reason) {}
                     }),
             // A tagged allocation that fails keeps its page.
             tagStorageBug("tagstorage-failed-alloc-leaks-page", "tiny-storage-alloc", "RefcountMatchesReferences")
@@ -117,7 +117,7 @@ final class StorageBugs {
                     .replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {
-                            return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
+                            return super.hasTagStorage(pfn) || k.storage.isStorageFrame(pfn);
                         }
                     }),
             // A newly allocated storage frame is flagged as having storage for its own tags.
@@ -126,7 +126,7 @@ final class StorageBugs {
                         @Override
                         protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
                             super.prepNewPage(pfn, zero, zeroTags);
-                            if (k.storage.isStorage(pfn)) {
+                            if (k.storage.isStorageFrame(pfn)) {
                                 k.frames.setReserved(pfn, true);
                             }
                         }
@@ -154,7 +154,7 @@ final class StorageBugs {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
                             // The correct method also refuses a block that is being reserved, and has no users yet.
-                            return isStorage(frame) && users(blockAround(frame)) > 0;
+                            return isStorageFrame(frame) && users(blockAround(frame)) > 0;
                         }
                     }),
             // A tag storage block is reserved while it holds data.

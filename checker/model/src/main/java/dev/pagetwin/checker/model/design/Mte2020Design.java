@@ -102,7 +102,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
             swapFree(slot);
             if (bypass) {
                 // A swap-in that bypasses the swap cache has reserved the slot. Release that reservation.
-                unclaim(slot);
+                clearHasCache(slot);
             }
             install(mm, va, slot, pfn, writable);
         }

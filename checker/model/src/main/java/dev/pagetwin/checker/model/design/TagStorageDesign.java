@@ -62,13 +62,13 @@ public final class TagStorageDesign {
         /** A page of the lent RAM cannot have tags itself, but is mapped as if it could. */
         @Override
         protected boolean hasTagStorage(@PfnNo int pfn) {
-            return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
+            return super.hasTagStorage(pfn) || k.storage.isStorageFrame(pfn);
         }
 
         /** A reservation that a signal interrupts is recorded as done. */
         @Override
-        protected void abort(@PfnNo int pfn, int why) {
-            super.abort(pfn, why);
+        protected void rollBackReservation(@PfnNo int pfn, int why) {
+            super.rollBackReservation(pfn, why);
             if (why == SIGNAL) {
                 k.frames.setReserved(pfn, true);
             }

@@ -104,7 +104,7 @@ final class PolicyMemory {
 
     /** Whether the frame is tag storage. */
     boolean isStorage(@PfnNo int frame) {
-        return kernel.storage.isStorage(frame);
+        return kernel.storage.isStorageFrame(frame);
     }
 
     /** Whether a data frame lies in CMA. */
