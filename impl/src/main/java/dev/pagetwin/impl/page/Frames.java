@@ -72,7 +72,7 @@ public final class Frames {
         words = structPages.words;
         pincount = new SparseIntArray(frameCount, /* defaultValue= */ 0);
         migrationTo = new SparseIntArray(frameCount, Ids.NO_PFN);
-        tags = TagMemory.create(geometry, TagMemory.FLAT);
+        tags = TagMemory.create(geometry, TagMemory.MAX_FLAT_BYTES);
         hasDynamicTagStorage = !geometry.regions().isEmpty();
         tagStorage = new TagStorageFrames(geometry, structPages, tags);
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {

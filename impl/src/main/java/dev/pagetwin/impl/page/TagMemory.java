@@ -13,7 +13,7 @@ import dev.pagetwin.spec.id.PfnNo;
  */
 public abstract class TagMemory {
     /** The maximum size of the flat array in bytes. A machine that needs more counts as large. */
-    public static final int FLAT = 1 << 20;
+    public static final int MAX_FLAT_BYTES = 1 << 20;
 
     TagMemory() {}
 

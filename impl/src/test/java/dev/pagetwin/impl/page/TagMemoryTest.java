@@ -16,7 +16,7 @@ class TagMemoryTest {
     @ValueSource(ints = {7, 8, 9, 64, 255, 256})
     void slabsBehaveLikeAFlatArray(int granules) {
         Geometry g = new Geometry(1, 1, FRAMES, 1, granules);
-        TagMemory array = TagMemory.create(g, TagMemory.FLAT);
+        TagMemory array = TagMemory.create(g, TagMemory.MAX_FLAT_BYTES);
         TagMemory slab = TagMemory.create(g, 0);
         Random random = new Random(granules);
         byte[] packed = new byte[g.tagBytes()];

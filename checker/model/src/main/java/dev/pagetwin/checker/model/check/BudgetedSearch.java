@@ -122,7 +122,7 @@ final class BudgetedSearch {
 
     /** Runs a separate search of these presets, and adds what it has tested to the totals of the main search. */
     private RandomSearch.@Nullable FailingRun searchOnly(List<Preset> presets) {
-        RandomSearch separate = new RandomSearch(schedule.withoutReplaysIn(presets), BatchWorkers.threads(1));
+        RandomSearch separate = new RandomSearch(schedule.forOtherPresetsWithoutReplays(presets), BatchWorkers.threads(1));
         separate.setUnwantedFailureListener(knownFailures::add);
         long seedOfExtension = context.seed() + extraSteps;
         Limit limit = Limit.ofSteps(STEPS_PER_EXTENSION).withStopSignal(context.stop());

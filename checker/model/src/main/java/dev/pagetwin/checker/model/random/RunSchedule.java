@@ -160,7 +160,7 @@ public final class RunSchedule {
     }
 
     /** A schedule for the same design in other presets, without replays. */
-    public RunSchedule withoutReplaysIn(List<Preset> presets) {
+    public RunSchedule forOtherPresetsWithoutReplays(List<Preset> presets) {
         return new RunSchedule(design, compare, presets, /* bugRuns= */ List.of());
     }
 

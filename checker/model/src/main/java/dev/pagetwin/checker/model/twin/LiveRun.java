@@ -50,7 +50,7 @@ public final class LiveRun {
     /** See {@link #withRaces}. */
     private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
 
-    /** Supplies a step without effect to insert before the caller's next step, or null; see {@link #withNoOpStep}. */
+    /** Supplies a step without effect to insert before the caller's next step, or null; see {@link #insertingNoOpStep}. */
     private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
 
     /** See {@link #skippingInvariantsWhileEqual}. Always true on a large machine. */
@@ -147,7 +147,7 @@ public final class LiveRun {
      *
      * @param afterSteps gets the number of steps so far, and says whether to insert the step now
      */
-    public LiveRun withNoOpStep(Op noOpStep, IntPredicate afterSteps) {
+    public LiveRun insertingNoOpStep(Op noOpStep, IntPredicate afterSteps) {
         noOpStepIfDue = () -> afterSteps.test(ops.size()) ? noOpStep : null;
         return this;
     }

@@ -125,7 +125,7 @@ public final class ActivityRun {
                 beginActivity();
             }
         }
-        cleanup.append();
+        cleanup.appendReadBackAndTeardown();
     }
 
     private void beginActivity() {

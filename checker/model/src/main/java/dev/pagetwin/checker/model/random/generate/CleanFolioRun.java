@@ -164,6 +164,6 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         }
         // The cleanup gets random races instead of the sweep.
         RandomRaces.enableIn(run, random);
-        cleanup.append();
+        cleanup.appendReadBackAndTeardown();
     }
 }

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.random.generate;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.FEW_GRANULES;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.REGION_STARTS;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.minimalMachine;
-import static dev.pagetwin.checker.model.random.generate.StressMachines.newSize;
+import static dev.pagetwin.checker.model.random.generate.StressMachines.stressSizeFor;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.withTagStorage;
 
 import dev.pagetwin.spec.Bounds;
@@ -34,32 +34,32 @@ final class ExtremeStressSizes {
         // Page table code never looks at tags, so the contpte machines need only a few tags (granules) in each page.
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                newSize(
+                stressSizeFor(
                         "full-swap",
                         base.withSizes(/* mms= */ 2, /* vas= */ 640, /* slots= */ 320),
                         /* pages= */ 300,
                         /* steps= */ 4500),
-                newSize(
+                stressSizeFor(
                         "history",
                         base.withSizes(/* mms= */ 2, /* vas= */ 12, /* slots= */ 8),
                         /* pages= */ 6,
                         /* steps= */ 40_000),
-                newSize(
+                stressSizeFor(
                         "processes",
                         base.withSizes(/* mms= */ Bounds.MAX_MMS, /* vas= */ 4, /* slots= */ 16),
                         /* pages= */ 3,
                         /* steps= */ 1200),
-                newSize(
+                stressSizeFor(
                         "high-numbers",
                         base.withSizes(/* mms= */ 2, /* vas= */ Va.MAX, /* slots= */ 3 * 32_768),
                         /* pages= */ 24,
                         /* steps= */ 100),
-                newSize(
+                stressSizeFor(
                         "many-pages",
                         base.withSizes(/* mms= */ 1, /* vas= */ 1200 * scale, /* slots= */ 2048 * scale),
                         /* pages= */ 1200 * scale,
                         /* steps= */ 100),
-                newSize(
+                stressSizeFor(
                         "contpte-history",
                         contpte.withPages(48)
                                 .withSizes(/* mms= */ 3, /* vas= */ 48, /* slots= */ 16)
@@ -67,7 +67,7 @@ final class ExtremeStressSizes {
                                 .withCont(16),
                         /* pages= */ 32,
                         /* steps= */ 4000 * scale),
-                newSize(
+                stressSizeFor(
                         "contpte-blocks",
                         contpte.withPages(1152)
                                 .withSizes(/* mms= */ 1, /* vas= */ 1152, /* slots= */ 16)
@@ -75,7 +75,7 @@ final class ExtremeStressSizes {
                                 .withCont(16),
                         /* pages= */ 1152,
                         /* steps= */ 200),
-                newSize(
+                stressSizeFor(
                         "contpte-16k",
                         contpte.withPages(384)
                                 .withSizes(/* mms= */ 2, /* vas= */ 384, /* slots= */ 1)
@@ -85,7 +85,7 @@ final class ExtremeStressSizes {
                         /* steps= */ 100),
                 // The remaining machines keep their tags in ordinary RAM, which is reserved on demand. That tag storage
                 // consists of `blocks` blocks of `blockPages` pages each.
-                newSize(
+                stressSizeFor(
                         "full-tag-blocks",
                         withTagStorage(
                                         base.withSizes(/* mms= */ 1, /* vas= */ 544, /* slots= */ 4),
@@ -95,7 +95,7 @@ final class ExtremeStressSizes {
                                 .withOrder(5),
                         /* pages= */ 544,
                         /* steps= */ 200),
-                newSize(
+                stressSizeFor(
                         "tag-block-history",
                         withTagStorage(
                                         base.withSizes(/* mms= */ 2, /* vas= */ 8, /* slots= */ 4),
@@ -105,7 +105,7 @@ final class ExtremeStressSizes {
                                 .withOrder(1),
                         /* pages= */ 6,
                         /* steps= */ 4000 * scale),
-                newSize(
+                stressSizeFor(
                         "many-tag-blocks",
                         withTagStorage(
                                 base.withSizes(/* mms= */ 1, /* vas= */ 72, /* slots= */ 4),

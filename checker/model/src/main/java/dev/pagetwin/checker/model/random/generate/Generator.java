@@ -177,7 +177,7 @@ public final class Generator {
          */
         public void takeSteps(LiveRun run, int steps, boolean testsRejections) {
             // Tell the goals how strict the comparison is, because that limits which failures they may inject.
-            goals.adaptFailuresTo(run.twin().comparison());
+            goals.limitInjectedFailuresFor(run.twin().comparison());
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
                     probeRejections(run);

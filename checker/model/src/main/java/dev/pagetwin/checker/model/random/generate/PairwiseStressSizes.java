@@ -7,7 +7,7 @@ import static dev.pagetwin.checker.model.random.generate.StressMachines.GRANULES
 import static dev.pagetwin.checker.model.random.generate.StressMachines.GRANULES_64K;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.REGION_STARTS;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.minimalMachine;
-import static dev.pagetwin.checker.model.random.generate.StressMachines.newSize;
+import static dev.pagetwin.checker.model.random.generate.StressMachines.stressSizeFor;
 import static dev.pagetwin.checker.model.random.generate.StressMachines.withTagStorage;
 
 import dev.pagetwin.checker.model.random.generate.PairwiseTable.Parameter;
@@ -73,7 +73,7 @@ final class PairwiseStressSizes {
                     .withOrder(order)
                     .withDevices(row.get(devices));
             int number = sizes.size() + 1;
-            sizes.add(newSize("swap-" + number, bounds, pages, /* steps= */ 1200));
+            sizes.add(stressSizeFor("swap-" + number, bounds, pages, /* steps= */ 1200));
         }
         return sizes;
     }
@@ -100,7 +100,7 @@ final class PairwiseStressSizes {
                     .withOrder(folioOrder)
                     .withCont(row.get(ptesPerBlock));
             int number = sizes.size() + 1;
-            sizes.add(newSize("contpte-" + number, bounds, pages, /* steps= */ 300));
+            sizes.add(stressSizeFor("contpte-" + number, bounds, pages, /* steps= */ 300));
         }
         return sizes;
     }
@@ -129,7 +129,7 @@ final class PairwiseStressSizes {
             int regionStart = row.get(isRegionUnaligned) ? random.pick(unalignedStarts) : 0;
             Bounds bounds = withTagStorage(machine, row.get(blocks), row.get(pagesPerBlock), regionStart);
             int number = sizes.size() + 1;
-            sizes.add(newSize("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
+            sizes.add(stressSizeFor("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
         }
         return sizes;
     }

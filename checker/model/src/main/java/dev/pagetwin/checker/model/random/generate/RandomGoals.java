@@ -359,7 +359,7 @@ final class RandomGoals extends KernelGoals {
     }
 
     /** Sets {@link #implementationMayAllocateMore} from how strictly the run compares the models, and returns this. */
-    RandomGoals adaptFailuresTo(Compare compare) {
+    RandomGoals limitInjectedFailuresFor(Compare compare) {
         implementationMayAllocateMore = compare.permitsDesignChoices();
         return this;
     }

@@ -76,7 +76,7 @@ public final class ShortRun {
 
     /** Ends the run with the steps that read all tags back and free all memory. */
     public void takeCleanupSteps() {
-        new Cleanup(run, goals).append();
+        new Cleanup(run, goals).appendReadBackAndTeardown();
     }
 
     /**

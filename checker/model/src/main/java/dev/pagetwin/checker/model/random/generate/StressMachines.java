@@ -82,7 +82,7 @@ final class StressMachines {
      * @param pages the number of pages that the run fills
      * @param steps the number of steps that the run aims for
      */
-    static StressSize newSize(String name, Bounds bounds, int pages, int steps) {
+    static StressSize stressSizeFor(String name, Bounds bounds, int pages, int steps) {
         boolean hasContpte = bounds.cont() > 1; // cont() is the number of PTEs in a contpte block
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
         Set<String> paths = new HashSet<>(hasContpte ? CONTPTE_PATHS : PATHS);

@@ -66,7 +66,7 @@ public final class StressRun {
         Placement frames = StressRange.randomPlacement(bounds.pages(), size.pages(), random);
         Placement slots = StressRange.randomPlacement(bounds.slots(), size.pages(), random);
         RandomGoals goals = new RandomGoals(size.preset(), run::allows, random, frames, slots)
-                .adaptFailuresTo(run.twin().comparison());
+                .limitInjectedFailuresFor(run.twin().comparison());
         this.cleanup = new Cleanup(run, goals);
         this.range = new StressRange(size, random);
         this.filler = new StressFill(size, range, run, random, goals, cleanup);
@@ -92,7 +92,7 @@ public final class StressRun {
             giveTagStorageToData(round);
             run.checkState();
         }
-        cleanup.append();
+        cleanup.appendReadBackAndTeardown();
     }
 
     /** Forks a child and ends the parent, so that the parent is not always process 0. */

@@ -154,7 +154,7 @@ final class LargeFolioMix {
             takeRandomSteps();
             run.takeStepsOf(goals.finishCall(mm));
         }
-        cleanup.append();
+        cleanup.appendReadBackAndTeardown();
     }
 
     /** Maps the folios, each with a PMD or with PTEs, and tags some of their pages. */

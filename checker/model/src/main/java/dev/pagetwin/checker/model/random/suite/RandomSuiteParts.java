@@ -88,17 +88,17 @@ final class RandomSuiteParts {
     /** Tests the ways of keeping a page's tags while the page is in swap. */
     static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
-            runs.addReplaysAndSample(comparingFullState(store, HAS_SWAP), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
+            runs.addReplaysAndRandomRuns(comparingFullState(store, HAS_SWAP), /* shortRuns= */ 40, SWAP_STRESS_RUNS);
         }
         List<Design> differingFromSpecification = List.of(
                 StoreDesign.WITH_DATA, // writes the tags to swap with the data
                 StoreDesign.INLINE, // allocates nothing for a page that has the same tag throughout
                 Mte2020Design.CACHED); // restores tags in the swap cache
         for (Design design : differingFromSpecification) {
-            runs.addReplaysAndSample(allowingSafeChoices(design, HAS_SWAP), /* shortRuns= */ 30);
+            runs.addReplaysAndRandomRuns(allowingSafeChoices(design, HAS_SWAP), /* shortRuns= */ 30);
         }
-        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, HAS_ADI), /* shortRuns= */ 200);
-        runs.addReplaysAndSample(allowingSafeChoices(AdiDesign.REPAIRED, HAS_SWAP), /* shortRuns= */ 60);
+        runs.addReplaysAndRandomRuns(allowingSafeChoices(AdiDesign.REPAIRED, HAS_ADI), /* shortRuns= */ 200);
+        runs.addReplaysAndRandomRuns(allowingSafeChoices(AdiDesign.REPAIRED, HAS_SWAP), /* shortRuns= */ 60);
         // The MTE swap patches of 2020, even with their fixes, rely on the kernel of that time, which frees a swap slot
         // only after it has set the PTE. So they run only in these presets.
         List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
@@ -114,10 +114,10 @@ final class RandomSuiteParts {
      * a variant without PTE batching.
      */
     static void contpte(SuiteRuns runs) {
-        runs.addReplaysAndSample(
+        runs.addReplaysAndRandomRuns(
                 comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), /* shortRuns= */ 300, CONTPTE_STRESS_RUNS);
-        runs.addReplaysAndSample(comparingFullState(ContpteDesign.BBML3, HAS_CONTPTE), /* shortRuns= */ 75);
-        runs.addReplaysAndSample(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* shortRuns= */ 36);
+        runs.addReplaysAndRandomRuns(comparingFullState(ContpteDesign.BBML3, HAS_CONTPTE), /* shortRuns= */ 75);
+        runs.addReplaysAndRandomRuns(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), /* shortRuns= */ 36);
     }
 
     /** Tests unusual layouts of dynamic tag storage, which is RAM that holds either tags or data. */
@@ -130,20 +130,20 @@ final class RandomSuiteParts {
     /** Tests the code that calls a design's <em>hooks</em> (its methods), with designs that are known to be correct. */
     static void hookAdapters(SuiteRuns runs) {
         Design savesTagsInBuffers = loadHooks(BufferHooks.class);
-        runs.addReplaysAndSample(allowingSafeChoices(savesTagsInBuffers, EVERY_PRESET), /* shortRuns= */ 40);
+        runs.addReplaysAndRandomRuns(allowingSafeChoices(savesTagsInBuffers, EVERY_PRESET), /* shortRuns= */ 40);
         // The script BulkMix alternates random steps with whole system calls on ranges of pages.
         runs.addScriptedRuns("bulk-mix", savesTagsInBuffers, /* count= */ 30, BulkMix::machine, BulkMix::run);
 
         Design foldsContpte = loadHooks(FoldingHooks.class);
-        runs.addReplaysAndSample(allowingSafeChoices(foldsContpte, HAS_CONTPTE), /* shortRuns= */ 60);
+        runs.addReplaysAndRandomRuns(allowingSafeChoices(foldsContpte, HAS_CONTPTE), /* shortRuns= */ 60);
 
         Design zeroesTagsWithData = loadHooks(MteScrubbing.class);
-        runs.addReplaysAndSample(allowingSafeChoices(zeroesTagsWithData, HAS_SWAP), /* shortRuns= */ 10);
+        runs.addReplaysAndRandomRuns(allowingSafeChoices(zeroesTagsWithData, HAS_SWAP), /* shortRuns= */ 10);
 
         // The last two designs manage tag storage. The eager design releases a block as soon as no page has its tags
         // there. The lazy design keeps the block until the memory is needed for data.
         Design eagerBlocks = loadHooks(EagerBlockHooks.class);
-        runs.addReplaysAndSample(comparingFullState(eagerBlocks, HAS_TAG_STORAGE), /* shortRuns= */ 30);
+        runs.addReplaysAndRandomRuns(comparingFullState(eagerBlocks, HAS_TAG_STORAGE), /* shortRuns= */ 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.addRunsWithSnapshots(allowingSafeChoices(lazyBlocks, HAS_TAG_STORAGE), /* count= */ 80);
         // Compare.PROGRESS frees all memory after each step, to look for leaks. Only that makes the lazy design release
@@ -157,7 +157,7 @@ final class RandomSuiteParts {
         // TrackingHooks keeps a copy of the state, which it updates only from the arguments of its hooks. A missing
         // call or a wrong argument makes that copy differ from the specification.
         Design tracking = loadHooks(TrackingHooks.class);
-        runs.addReplaysAndSample(allowingSafeChoices(tracking, EVERY_PRESET), /* shortRuns= */ 200);
+        runs.addReplaysAndRandomRuns(allowingSafeChoices(tracking, EVERY_PRESET), /* shortRuns= */ 200);
         runs.addScriptedRuns("large-folios", tracking, /* count= */ 40, LargeFolioMix::machine, LargeFolioMix::run);
         runs.addScriptedRuns("bulk-mix", tracking, /* count= */ 60, BulkMix::machine, BulkMix::run);
         runs.addScriptedRuns("bulk-edges", tracking, /* count= */ 10, BulkEdges::machine, BulkEdges::run);

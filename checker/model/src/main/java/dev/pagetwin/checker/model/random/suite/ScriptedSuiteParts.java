@@ -85,14 +85,14 @@ final class ScriptedSuiteParts {
                 "many-ptes",
                 Reference.MTE,
                 /* count= */ 1,
-                SizeThresholdScripts::manyPtes,
+                SizeThresholdScripts::machineWithManyPtes,
                 SizeThresholdScripts::shareAndPin);
         runs.addScriptedRuns(
                 "wide-counts",
                 Reference.MTE,
                 /* count= */ 1,
-                SizeThresholdScripts::wideCounts,
-                SizeThresholdScripts::shareWidely);
+                SizeThresholdScripts::machineWithLargeFolios,
+                SizeThresholdScripts::shareLargeFolio);
     }
 
     /**
@@ -111,7 +111,7 @@ final class ScriptedSuiteParts {
     /** Uses so many 64K pages that the tags of the page frames no longer fit in a flat array, and go to a slab. */
     private static void addRunsWithFrameTagsInSlab(SuiteRuns runs) {
         runs.addScriptedRuns(
-                "slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::slabOfTags, BulkMix::run);
+                "slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::machineWithTagsInSlab, BulkMix::run);
         runs.addScriptedRuns(
                 "slab-of-tags",
                 Reference.MTE,

@@ -49,7 +49,7 @@ final class SizeThresholdScripts {
      * A few more 64K pages than the flat array of {@link TagMemory} has room for, so that it uses a slab instead. If
      * all these pages are tagged, the slab also outgrows its first chunk of memory.
      */
-    static final int FRAMES_FOR_SLAB = TagMemory.FLAT / TAG_BYTES_64K + 4;
+    static final int FRAMES_FOR_SLAB = TagMemory.MAX_FLAT_BYTES / TAG_BYTES_64K + 4;
 
     /** The order of a folio whose reference count outgrows a byte once two processes map it. */
     private static final int FOLIO_ORDER = 7;
@@ -59,12 +59,12 @@ final class SizeThresholdScripts {
     private SizeThresholdScripts() {}
 
     /** The usual machine of the script {@link BulkMix}, with enough 64K pages that their tags are kept in a slab. */
-    static Bounds slabOfTags(RandomNumbers random) {
+    static Bounds machineWithTagsInSlab(RandomNumbers random) {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
     }
 
     /** The machine for {@link #shareAndPin}. Its PTEs just outnumber {@link SparseIntArray#MAX_DENSE_LENGTH}. */
-    static Bounds manyPtes(RandomNumbers random) {
+    static Bounds machineWithManyPtes(RandomNumbers random) {
         int ptesPerProcess = Va.MAX;
         return new Bounds(
                         /* mms= */ SparseIntArray.MAX_DENSE_LENGTH / ptesPerProcess + 1,
@@ -122,8 +122,8 @@ final class SizeThresholdScripts {
         run.take(new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)));
     }
 
-    /** The machine for {@link #shareWidely}, with room for two folios of 128 pages. */
-    static Bounds wideCounts(RandomNumbers random) {
+    /** The machine for {@link #shareLargeFolio}, with room for two folios of 128 pages. */
+    static Bounds machineWithLargeFolios(RandomNumbers random) {
         return new Bounds(
                         /* mms= */ 3,
                         /* vas= */ 2 * FOLIO_PAGES,
@@ -140,7 +140,7 @@ final class SizeThresholdScripts {
      * Shares a folio of 128 pages by fork, so that its reference count reaches 256 and outgrows a byte. Then unmaps
      * parts of the folio. After each call, the implementation's state is saved and restored.
      */
-    static void shareWidely(LiveRun run, RandomNumbers random) {
+    static void shareLargeFolio(LiveRun run, RandomNumbers random) {
         MmId mm = MmId.of(0);
         int pages = FOLIO_PAGES;
         Va va = Va.of(pages);

@@ -70,7 +70,7 @@ final class SuiteRuns {
      * Adds all replays of a schedule, and its first {@code shortRuns} short runs. Then adds one stress run for each of
      * the {@code stressMachines}, on the first large machine that the predicate accepts.
      */
-    void addReplaysAndSample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressMachines) {
+    void addReplaysAndRandomRuns(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressMachines) {
         addFirstRuns(schedule, schedule.replayCount());
         for (int index = 0; index < shortRuns; index++) {
             runs.add(schedule.planShortRun(index, nextSeed()));
@@ -80,8 +80,8 @@ final class SuiteRuns {
         }
     }
 
-    void addReplaysAndSample(RunSchedule schedule, int shortRuns) {
-        addReplaysAndSample(schedule, shortRuns, /* stressMachines= */ List.of());
+    void addReplaysAndRandomRuns(RunSchedule schedule, int shortRuns) {
+        addReplaysAndRandomRuns(schedule, shortRuns, /* stressMachines= */ List.of());
     }
 
     /**
@@ -98,7 +98,7 @@ final class SuiteRuns {
             Consumer<LiveRun> script = run -> {
                 run.take(new Bulk.Snapshot());
                 IntPredicate isSnapshotDue = stepsSoFar -> stepsSoFar % STEPS_PER_SNAPSHOT == phase;
-                original.script().accept(run.withNoOpStep(new Bulk.Snapshot(), isSnapshotDue));
+                original.script().accept(run.insertingNoOpStep(new Bulk.Snapshot(), isSnapshotDue));
             };
             runs.add(new PlannedRun(
                     original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, script));

@@ -53,10 +53,10 @@ public final class Cleanup {
      * Appends the cleanup to a run whose steps were fixed in advance, for example in a file. This cleanup makes no
      * random choice, so the same steps always get the same verdict.
      *
-     * @throws IllegalStateException as {@link #append} does
+     * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
     public static void appendTo(LiveRun run) {
-        of(run).append();
+        of(run).appendReadBackAndTeardown();
     }
 
     /** The cleanup that makes no random choice. */
@@ -71,17 +71,17 @@ public final class Cleanup {
      * @throws IllegalStateException if the cleanup gets stuck. It chooses its steps from the specification's state, so
      *     that is a bug in pagetwin and not in the design
      */
-    public void append() {
+    public void appendReadBackAndTeardown() {
         run.checkState();
         appendWithSurvivor(/* survivor= */ null);
     }
 
     /**
-     * Like {@link #append}, but without the first comparison, and keeps a given process alive. For a run that goes on
+     * Like {@link #appendReadBackAndTeardown}, but without the first comparison, and keeps a given process alive. For a run that goes on
      * after the cleanup.
      *
      * @param survivor the process that is to stay alive, or null if any process may be the last to remain
-     * @throws IllegalStateException as {@link #append} does
+     * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
     public void appendWithSurvivor(@Nullable MmId survivor) {
         calls.finishAll();

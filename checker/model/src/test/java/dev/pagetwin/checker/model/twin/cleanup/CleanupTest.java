@@ -96,7 +96,7 @@ class CleanupTest {
         LiveRun run = after("mmap; fault; fork");
         KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof Fork.CopyPte));
         assertThatIllegalStateException()
-                .isThrownBy(new Cleanup(run, incomplete)::append)
+                .isThrownBy(new Cleanup(run, incomplete)::appendReadBackAndTeardown)
                 .withMessageContaining("cannot finish its calls")
                 .withMessageContaining("A forking");
     }
@@ -106,7 +106,7 @@ class CleanupTest {
         LiveRun run = after(CompiledDesigns.SWAP_OUT);
         KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof SwapIn.Lookup));
         assertThatIllegalStateException()
-                .isThrownBy(new Cleanup(run, incomplete)::append)
+                .isThrownBy(new Cleanup(run, incomplete)::appendReadBackAndTeardown)
                 .withMessageContaining("cannot read every page");
     }
 
