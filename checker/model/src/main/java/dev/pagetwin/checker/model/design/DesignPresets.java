@@ -50,23 +50,30 @@ public final class DesignPresets {
      * @throws BadInput if none of the presets applies to the design
      */
     public static List<String> notes(List<Preset> presets, Design design) {
-        List<String> notes = skipLines(presets, design);
+        List<String> notes = new ArrayList<>(skipLines(presets, design));
         long adaptedPresets = supportedBy(presets, design).stream()
                 .filter(preset -> !withProfileOfDesign(preset, design).equals(preset))
                 .count();
         boolean isRunOnSeveralCpus =
                 design.cpus().size() > 1 && presets.stream().anyMatch(Preset::runsOnAnyCpu);
         if (isRunOnSeveralCpus) {
-            String levels = design.cpus().equals(Cpu.ALL)
-                    ? "at each level of break-before-make"
-                    : "at break-before-make level 0, the strictest; the design never asks for the level";
-            notes.add("contpte runs with and without hardware dirty management, " + levels);
+            notes.add(noteOnCpus(design));
         }
         if (adaptedPresets > 0) {
+            // The report calls a preset a "small model".
             notes.add(Phrases.count(adaptedPresets, "small model")
                     + " had to follow the design in when tags are saved and zeroed");
         }
         return notes;
+    }
+
+    /** Says on which CPU models the design is tested. {@link Cpu} explains how they differ. */
+    private static String noteOnCpus(Design design) {
+        String start = "contpte runs with and without hardware dirty management, ";
+        if (design.cpus().equals(Cpu.ALL)) {
+            return start + "at each level of break-before-make";
+        }
+        return start + "at break-before-make level 0, the strictest; the design never asks for the level";
     }
 
     /** The distinct reasons for which some of the presets do not apply to the design. */

@@ -35,7 +35,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
 
     /**
      * The design as in Linux 6.1.20 to 6.1.51. It is like {@link #FIXED}, but a swap-in frees the swap slot before it
-     * sets the PTE.
+     * sets the PTE. The tags are restored only implicitly, as a side effect of setting the PTE, which is then too late.
      */
     public static final Design IMPLICIT =
             new Mte2020Design("mte-implicit", RestoredOnce::new, Paths.REFERENCE.with(SwapIn.class, FreedFirst::new));
@@ -46,16 +46,13 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     /** Like {@link #CACHED}, but does not save the tags again when a clean page is dropped from the swap cache. */
     public static final Design CACHED_ONLY = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
 
-    /**
-     * Tags are saved at writeback. A zeroed page gets zero tags only in a tagged VMA; to give them to every zeroed page
-     * is called "scrubbing".
-     */
+    /** Tags are saved at writeback. There is no scrubbing: a zeroed page gets zero tags only in a tagged VMA. */
     @Override
     public Profile profile(Profile profile) {
         return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
-    /** False, because the tags saved for each slot are not all: a page in the swap cache may have its tags already. */
+    /** False, because these designs may have more state, such as which slots have their tags only in a page. */
     @Override
     public boolean savesTagsBySlot() {
         return false;
@@ -75,7 +72,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
-    /** Also restores the tags of a page only once, and clears them only under the tag lock. */
+    /** Adds two fixes to {@link FlagLast}: restores a page's tags only once, and clears them under the tag lock. */
     private static final class RestoredOnce extends FlagLast {
         @Override
         protected boolean restoresTwice() {

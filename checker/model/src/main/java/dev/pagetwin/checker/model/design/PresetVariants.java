@@ -12,7 +12,8 @@ import java.util.Set;
 
 /**
  * Makes variants of a preset that test more than the preset itself. A <i>preset</i> is a named machine configuration.
- * It has <i>bounds</i> (sizes, such as the number of pages), and enables some <i>paths</i> (groups of operations).
+ * It has <i>bounds</i> (sizes, such as the number of pages), and enables some groups of operations, such as "reclaim".
+ * {@link Preset} calls these groups <i>paths</i>.
  *
  * <p>Most presets have pages of one granule (the 16 bytes that share a tag), and only the tags 0 and 1. That is enough
  * for the <i>reference</i>, pagetwin's own design, which only copies tags. Another design may pack or compress tags, so
@@ -38,7 +39,7 @@ public final class PresetVariants {
      *
      * <ol>
      *   <li>All 16 tag values, and a few granules per page. This tests the order of the tags within a page.
-     *   <li>The preset's own tag values. They are few, so two pages often have equal tags.
+     *   <li>The preset as it is. It has few tag values, so two pages often have equal tags.
      *   <li>All 16 tag values, and the preset's own number of granules. That is usually one, so a page has one tag
      *       throughout.
      *   <li>Pages of the real size. This tests how the design packs or compresses tags.
@@ -57,9 +58,9 @@ public final class PresetVariants {
     /** The preset with 4 KiB pages, and with the operations that store many tags at once. */
     private static Preset withRealPages(Preset preset) {
         Bounds bounds = withAllTags(preset, GRANULES_4K, RANDOM_DATA_VALUES).bounds();
-        Set<String> paths = new HashSet<>(preset.paths());
-        paths.addAll(Set.of("tag-range", "tag-heap"));
-        return new Preset(preset.name(), preset.description(), bounds, paths, preset.disabled());
+        Set<String> operationGroups = new HashSet<>(preset.paths());
+        operationGroups.addAll(Set.of("tag-range", "tag-heap"));
+        return new Preset(preset.name(), preset.description(), bounds, operationGroups, preset.disabled());
     }
 
     /** Returns a slightly larger variant of the preset, which has every operation and all tag values. */
@@ -67,6 +68,7 @@ public final class PresetVariants {
         Bounds bounds =
                 withAllTags(preset, /* minGranules= */ 1, RANDOM_DATA_VALUES).bounds();
         int largeFolioPages = 1 << bounds.order();
+        // Bounds counts the pages of the machine's one shmem file as "offsets".
         int shmemFilePages = 2 * bounds.offsets();
         int frames = bounds.pages() + largeFolioPages;
         int processes = Math.min(Bounds.MAX_MMS, bounds.mms() + 1);
@@ -98,13 +100,13 @@ public final class PresetVariants {
         }
         // A preset's disabled set names what no step may use, such as "stg tag=7".
         Set<String> disabled = new HashSet<>(preset.disabled());
-        disabled.addAll(middleTagsAndEarlyGranules());
+        disabled.addAll(argumentsToDisable());
         Bounds bounds = withAllTags(adapted, GRANULES, /* minDataValues= */ 1).bounds();
         return new Preset(preset.name(), preset.description(), bounds, preset.paths(), disabled);
     }
 
-    /** For each operation, names the tags 1 to 14, and all granules but the last. */
-    private static List<String> middleTagsAndEarlyGranules() {
+    /** Lists the tags 1 to 14, and all granules but the last, for each operation: "stg tag=1", "stg granule=0" etc. */
+    private static List<String> argumentsToDisable() {
         List<String> arguments = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
             for (int tag = 1; tag < TAG_VALUES - 1; tag++) {

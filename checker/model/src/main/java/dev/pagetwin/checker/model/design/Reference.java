@@ -35,20 +35,27 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     /** The design that agrees with the specification. */
     public static final Reference MTE = new Reference("mte", Reference::hooks, Paths.REFERENCE);
 
-    /** A copy in which the kernel's class {@code part} is replaced by the object that {@code replacement} creates. */
+    /**
+     * A copy in which the kernel's class {@code part} is replaced by the object that {@code replacement} creates.
+     *
+     * @param <P> that class. {@code extends Object} tells the Checker Framework that the replacement is not null
+     */
     public <P extends Object> Reference with(Class<P> part, Function<Core, ? extends P> replacement) {
         return new Reference(name, hooks, paths.with(part, replacement));
     }
 
-    /** Whether this variant has its own code for dynamic tag storage, which lends the RAM for tags to programs. */
+    /**
+     * Whether a class for <em>dynamic tag storage</em> has been replaced. That is the proposal to lend programs the RAM
+     * that is reserved for tags, one block at a time.
+     */
     @Override
     public boolean managesTagStorage() {
         return paths.replaces(TagStorage.class) || paths.replaces(Storage.class);
     }
 
     /**
-     * Whether a search may treat pages as interchangeable if their tags lie in the same block of dynamic tag storage.
-     * This is known only of the unchanged core mm code. A replaced class may depend on a page's position in its block.
+     * Several pages have their tags in one block of dynamic tag storage. The unchanged core mm code does not care which
+     * of them is which, so a search may renumber them. A replaced class might care.
      */
     @Override
     public boolean treatsPagesOfBlockAlike() {

@@ -32,9 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>{@link #minimise} shrinks the steps.
- *   <li>{@link #draftOf} makes a <em>draft</em> of them: a counterexample that is not yet complete.
+ *   <li>{@link #draftOf} makes a <em>draft</em> of them: a counterexample in which some fields are still to be filled.
  *   <li>{@link #withHarmAndDescription} adds the <em>harm</em>, which is the effect that user space sees, such as lost
- *       tags. The counterexample's {@link Impact} holds the harm, and any further steps that lead to it.
+ *       tags. The harm may show only after further steps. An {@link Impact} is those steps together with the harm.
  *   <li>{@link #withNameOfBug} names the counterexample, if the bug is a <em>seeded</em> one that we have planted.
  * </ol>
  */
@@ -48,7 +48,7 @@ public final class CounterexampleDrafts {
     /** The id of a draft. It is later replaced by an id that is derived from the steps, or by a seeded bug's id. */
     static final String UNNAMED = "unnamed";
 
-    /** The search for the harm may always try at least this many steps, which take one or two seconds. */
+    /** The usual step budget of the search for the harm, which takes one or two seconds. A caller may allow more. */
     static final long MIN_STEPS_FOR_HARM = 20_000;
 
     private CounterexampleDrafts() {}
@@ -90,15 +90,16 @@ public final class CounterexampleDrafts {
     static Minimal lengthClaim(MinimisedRun minimised, int lengthBefore) {
         Minimal.Claim claim = minimised.ranOutOfBudget() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int length = minimised.ops().size();
-        // Shrinking can make a run longer, because it may replace a rare call by several steps of munmap or exit.
+        // Shrinking can make a run longer. It prefers a common call, such as munmap, to one that few programs make,
+        // even if the common call takes more steps.
         Integer shrunkFrom = length > lengthBefore ? null : lengthBefore;
         return new Minimal(length, shrunkFrom, claim);
     }
 
     /**
-     * The name of a preset in a counterexample file. A preset that combines features only loses its suffixes:
-     * {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long, is put in kebab case
-     * and truncated.
+     * The name of a preset in a counterexample file. If the preset combines features, its name is cut off at the first
+     * {@code @}: {@code swap+fork@...} becomes {@code swap+fork}. Any other name, or a name that is too long, is put in
+     * kebab case and truncated.
      */
     static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");
@@ -148,14 +149,15 @@ public final class CounterexampleDrafts {
         Impact impact = Impact.atFailingStep(draft, design);
         SeededBug bug = bugId == null ? null : SeededBugs.named(bugId);
         String title = bug == null ? draft.title() : bug.title();
-        Counterexample named = draft.withIdAndTitle(UNNAMED, title).withIdFromSteps();
-        return named.withBug(bugId)
+        return draft.withIdAndTitle(draft.id(), title)
+                .withIdFromSteps()
+                .withBug(bugId)
                 .withImpact(impact)
                 .withDescription(DescriptionDraft.describe(draft.steps(), impact), NO_ROOT_CAUSE);
     }
 
     /**
-     * Returns {@code failureOfReplay}, which was found when failing steps were run again. If that is null, the design
+     * Checks that failing steps have failed again in a replay, and returns that failure. If they have not, the design
      * is not deterministic, and this method throws.
      */
     static Divergence requireFailure(@Nullable Divergence failureOfReplay, Design design) {

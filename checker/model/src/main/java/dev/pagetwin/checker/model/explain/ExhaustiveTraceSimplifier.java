@@ -29,8 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the commands {@code explore} and {@code shrink --exhaustive}.
  *
  * <p>The search is breadth first, so its trace is normally as short as possible already. This class only makes the
- * steps simpler. It stays within the search's <em>preset</em>, which is a machine size with a set of allowed
- * operations. The <em>design</em> is the implementation under test.
+ * steps simpler: it looks for a trace with fewer distinct processes and pages, and with plainer arguments. It stays
+ * within the search's <em>preset</em>, which is a machine size with a set of allowed operations. The <em>design</em> is
+ * the implementation under test.
  */
 public final class ExhaustiveTraceSimplifier {
     private ExhaustiveTraceSimplifier() {}
@@ -49,7 +50,8 @@ public final class ExhaustiveTraceSimplifier {
         ReferenceBug.throwIfReferenceFailsToo(preset.bounds(), design, ops);
         List<String> mustBreak = propertiesToBreak(bug);
         Counterexample draft;
-        if (compare == Compare.PROGRESS) {
+        boolean endsInDeadlockOrLeak = compare == Compare.PROGRESS;
+        if (endsInDeadlockOrLeak) {
             draft = draftOfDeadlockOrLeak(design, preset, ops);
         } else {
             Run simplified = simplifyKeepingLength(preset, design, compare, ops, mustBreak);
@@ -82,7 +84,7 @@ public final class ExhaustiveTraceSimplifier {
         return describedDraft(design, Compare.PROGRESS, preset, shrunk.run(), lengthClaim);
     }
 
-    /** A <em>draft</em> of the run: a counterexample that lacks only its name. */
+    /** A counterexample of the run, with its impact and description. The caller still has to give it a name. */
     private static Counterexample describedDraft(
             Design design, Compare compare, Preset preset, Run run, Minimal lengthClaim) {
         Counterexample draft = Counterexample.ofFailingRun(
@@ -124,6 +126,7 @@ public final class ExhaustiveTraceSimplifier {
     /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
     private static MinimisedRun minimiseWithinPreset(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
+        // A preset's alphabet is all the steps that a search may take, in one list for each kind of operation.
         Set<Op> stepsOfPreset = new HashSet<>();
         preset.alphabet().forEach(stepsOfPreset::addAll);
         Bounds bounds = preset.bounds();
@@ -140,7 +143,10 @@ public final class ExhaustiveTraceSimplifier {
         }
     }
 
-    /** Drops the steps that the preset lacks. A preset lists a step only in its basic form, such as without a race. */
+    /**
+     * Drops the steps that the preset lacks. A preset does not list the variants of a step, such as the step with a
+     * racing access of another CPU. So each step is looked up in its basic form.
+     */
     private static List<Op> keepOnly(Set<Op> stepsOfPreset, List<Op> candidate) {
         return candidate.stream()
                 .filter(op -> stepsOfPreset.contains(Preset.basicFormOf(op)))

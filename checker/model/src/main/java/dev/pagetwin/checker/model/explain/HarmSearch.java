@@ -64,12 +64,33 @@ final class HarmSearch {
         return impact == null ? cex : cex.withImpact(impact);
     }
 
-    /** The {@link Impact} of the counterexample: the further steps and their harm. Null if no harm is known. */
+    /** The further steps that lead to harm, together with that harm. Null if neither a harm nor a risk is known. */
     private @Nullable Impact search(Preset preset, Limit limit) {
-        boolean harmsAtOnce = Impact.afterFurtherSteps(cex, design, /* ops= */ List.of()) != null;
-        if (harmsAtOnce || replayCounterexample() == null) {
-            return Impact.atFailingStep(cex, design);
+        if (!failingStepHarms() && canContinueAfterFailingStep()) {
+            List<Op> harmfulSteps = findHarmfulContinuation(preset, limit);
+            if (harmfulSteps != null) {
+                return shrink(harmfulSteps, limit);
+            }
         }
+        // No steps are added. This gives the harm of the failing step, or else the risk of its wrong state.
+        return Impact.atFailingStep(cex, design);
+    }
+
+    private boolean failingStepHarms() {
+        return impactOf(/* continuation= */ List.of()) != null;
+    }
+
+    private boolean canContinueAfterFailingStep() {
+        return replayCounterexample() != null;
+    }
+
+    /** Runs the counterexample, and then the continuation up to its first harm. Null if there is no harm. */
+    private @Nullable Impact impactOf(List<Op> continuation) {
+        return Impact.afterFurtherSteps(cex, design, continuation);
+    }
+
+    /** Tries random continuations, and returns the first that does harm. Null if the limit is reached first. */
+    private @Nullable List<Op> findHarmfulContinuation(Preset preset, Limit limit) {
         // The attempts alternate between a few promising operations and all operations of the preset.
         List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
         long stepsSpent = 0;
@@ -77,11 +98,11 @@ final class HarmSearch {
             Generator generator = generators.get(attempt % generators.size());
             Continuation continuation = continueAtRandom(generator.randomRun(/* seed= */ attempt));
             if (continuation.harms()) {
-                return shrink(continuation.ops(), limit);
+                return continuation.ops();
             }
             stepsSpent += cex.steps().size() + continuation.ops().size();
         }
-        return Impact.atFailingStep(cex, design);
+        return null;
     }
 
     /** A run that has reached the wrong state, and can go on from there. Null if it cannot, as after a crash. */
@@ -113,8 +134,8 @@ final class HarmSearch {
             return new Continuation(ops, /* harms= */ false);
         }
         while (run.harm() == null && ops.size() < randomSteps.length()) {
-            // Both calls return null if the state has become too corrupt to tell what user space expects to read.
-            Op op = run.next(randomSteps::next);
+            Op op = run.next(state -> randomSteps.next(state));
+            // Give up if the state has become too corrupt to choose a step, or to tell whether the step does harm.
             if (op == null || run.step(op) == null) {
                 return new Continuation(ops, /* harms= */ false);
             }
@@ -133,23 +154,26 @@ final class HarmSearch {
         int totalSteps = cex.steps().size() + ops.size();
         ShrinkBudget budget = ReplayCost.shrinkBudget(cex.bounds(), totalSteps).withStop(limit.stop());
         MinimisedRun shrunk = Minimiser.minimise(cex.bounds(), ops, sameHarm, this::runForShrinker, budget);
-        Impact impact = Impact.afterFurtherSteps(cex, design, shrunk.run().ops());
+        Impact impact = impactOf(shrunk.run().ops());
         if (impact == null) {
             throw design.exceptionForUnrepeatedFailure();
         }
         return impact;
     }
 
-    /**
-     * Runs a continuation for the shrinker. The shrinker keeps only runs that fail, so harm is reported as a failure: a
-     * {@link Divergence} that says that an invariant is broken.
-     */
+    /** Runs a continuation. The shrinker keeps only runs that fail, so the run counts as failing if it does harm. */
     private Run runForShrinker(List<Op> ops) {
-        Impact impact = Impact.afterFurtherSteps(cex, design, ops);
-        if (impact == null) {
-            List<Result> placeholderResults = Collections.nCopies(ops.size(), Result.OK);
-            return new Run(ops, placeholderResults, /* divergence= */ null);
-        }
+        Impact impact = impactOf(ops);
+        return impact == null ? asPassingRun(ops) : asFailingRun(impact);
+    }
+
+    private static Run asPassingRun(List<Op> ops) {
+        List<Result> placeholderResults = Collections.nCopies(ops.size(), Result.OK);
+        return new Run(ops, placeholderResults, /* divergence= */ null);
+    }
+
+    /** A run of the impact's steps, whose last step breaks an invariant: the property that the harm violates. */
+    private static Run asFailingRun(Impact impact) {
         List<Op> taken = impact.steps().stream().map(Step::op).toList();
         Divergence harm = new Divergence(
                 FailureClass.INVARIANT,

@@ -88,10 +88,9 @@ public final class RandomFailureShrinker {
         if (first.steps().size() <= READABLE_STEPS) {
             return first;
         }
-        progress.at(
-                "searching for a failure of fewer than " + first.steps().size() + " steps",
-                /* steps= */ 0,
-                /* max= */ 0);
+        // This only shows the text. The search does not report how far it has got.
+        String activity = "searching for a failure of fewer than " + first.steps().size() + " steps";
+        progress.at(activity, /* steps= */ 0, /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
         Predicate<RandomSearch.FailingRun> isSameFailure =
                 other -> identity.matches(other.divergence()) && wanted.test(other);
@@ -141,9 +140,10 @@ public final class RandomFailureShrinker {
         // Stage 2: throw if the reference implementation fails the same steps.
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, minimised.ops());
 
-        // Build the counterexample. It records how far it was shrunk, and gets an id that is derived from its steps.
+        // Build the counterexample, with an id that is derived from its steps.
         Counterexample unnamed = CounterexampleDrafts.draftOf(
                 CounterexampleDrafts.UNNAMED, DesignField.of(design), preset, compare, minimised, "random search");
+        // The draft knows only its length after the machine was shrunk. It should report the length before that.
         int originalLength = found.ops().size();
         Counterexample draft = unnamed.withMinimal(CounterexampleDrafts.lengthClaim(minimised, originalLength))
                 .withIdFromSteps();
@@ -169,15 +169,15 @@ public final class RandomFailureShrinker {
                 newSizeShrinker(design, compare, found, allowed, stop).shrink();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
-        // The design may be a patch to existing code. If the smaller run also fails without the patch, then shrinking
-        // has slipped to a bug for which the patch is not to blame.
+        // If the design is a patch to existing code, the smaller run must not fail on the unpatched code too. It would
+        // then show an older bug, for which the patch is not to blame.
         if (divergence == null || design.failsWithoutPatch(smaller.bounds(), compare, replay)) {
             return found;
         }
         return new RandomSearch.FailingRun(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
     }
 
-    /** Creates a shrinker. Its {@code shrink()} reduces the machine, and its {@code minimise()} reduces the steps. */
+    /** Creates a shrinker for the run, which accepts only runs that fail in the same way. */
     private static SizeShrinker newSizeShrinker(
             Design design, Compare compare, RandomSearch.FailingRun found, Predicate<Op> allowed, Stop stop) {
         return new SizeShrinker(

@@ -67,12 +67,13 @@ public final class ShortestRunProof {
     public ExplorationSettings searchForShorterRun() {
         // Symmetry reduction merges states that differ only in their numbering. Of a design's own data, it sees only
         // the saved tags of each swap slot. If the design has more data, the reduction could miss a shorter run.
-        boolean symmetry = design.savesTagsBySlot();
+        boolean isSymmetryReductionSafe = design.savesTagsBySlot();
         int maxSteps = Math.max(1, cex.steps().size() - 1);
-        // A race can fold a separate load or store into another step. That makes a run shorter, but no simpler.
+        // With races, the search could save a step by moving a load or store into the middle of another step. That run
+        // would be shorter, but no easier to understand.
         boolean hasRace = cex.ops().stream().anyMatch(Raced.class::isInstance);
         Preset preset = hasRace ? presetToSearch() : presetToSearch().withoutRaces();
-        return ExplorationSettings.wholePreset(preset, design, symmetry)
+        return ExplorationSettings.wholePreset(preset, design, isSymmetryReductionSafe)
                 .withCompare(cex.compare())
                 .onlyMatching(identity::matches)
                 .withDepthLimit(maxSteps);
@@ -107,10 +108,10 @@ public final class ShortestRunProof {
      */
     public Counterexample shortestCounterexample(ExplorationResult answer) {
         List<Op> shorter = answer.failingSteps();
-        // Null if the counterexample was never longer than it is now.
+        // The 80 in "5 steps, shrunk from 80". Null if the counterexample was never longer than it is now.
         Integer lengthBeforeShrinking = cex.minimal().from();
         int steps = cex.steps().size();
-        // The search always takes at least one step, but it cannot improve on a counterexample of one step.
+        // The search's depth limit is at least 1. So for a counterexample of one step, what it finds is not shorter.
         if (shorter == null || steps == 1) {
             return cex.withMinimal(new Minimal(steps, lengthBeforeShrinking, Minimal.Claim.SHORTEST));
         }

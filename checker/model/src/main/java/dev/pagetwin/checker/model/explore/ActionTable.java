@@ -32,12 +32,13 @@ final class ActionTable {
     private final int[] kinds;
 
     /**
-     * For each action, the first action of the next kind. For the kinds {@code [0, 0, 1]}, this is {@code [2, 2, 3]}.
+     * For each action, the first action of the next kind. This lets a loop handle all operations of one kind together.
+     * For the kinds {@code [0, 0, 1]}, the array is {@code [2, 2, 3]}.
      */
     private final int[] kindEnds;
 
     private final boolean[] onlyObserves;
-    private final boolean[] finishes;
+    private final boolean[] finishesPendingWork;
 
     /** @param preset the configuration of the search, which says which operations are enabled */
     ActionTable(Preset preset) {
@@ -54,12 +55,12 @@ final class ActionTable {
         bindings = allOps.stream().map(Binding::forOperation).toArray(Binding[]::new);
         kinds = kindOfOp.stream().mapToInt(Integer::intValue).toArray();
         onlyObserves = new boolean[bindings.length];
-        finishes = new boolean[bindings.length];
+        finishesPendingWork = new boolean[bindings.length];
         kindEnds = new int[bindings.length];
         for (int i = bindings.length - 1; i >= 0; i--) {
             boolean nextHasSameKind = i + 1 < bindings.length && kinds[i + 1] == kinds[i];
             kindEnds[i] = nextHasSameKind ? kindEnds[i + 1] : i + 1;
-            finishes[i] = Finishing.isStep(ops[i]);
+            finishesPendingWork[i] = Finishing.isStep(ops[i]);
             onlyObserves[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
         if (bindings.length > Model.MAX_ACTIONS) {
@@ -77,12 +78,12 @@ final class ActionTable {
     }
 
     /**
-     * Whether the implementation rejects every operation that the specification rejects in the state {@code spec}, and
-     * for the same reason.
+     * Finds out which operations the specification rejects in the state {@code spec}, and writes that to {@code
+     * reasons}. Returns whether the implementation rejects them too, each for the same reason.
      *
      * @param quick runs the operations on the implementation
-     * @param reasons receives, for each action, the ordinal of the reason for its rejection, or {@link
-     *     QuickChecks#ENABLED} if it is allowed
+     * @param reasons the output: for each action, the ordinal of the reason for its rejection, or {@link
+     *     QuickChecks#ENABLED} if it is allowed. Incomplete if this method returns false
      */
     boolean implementationRejectsToo(QuickChecks quick, Machine spec, int[] reasons) {
         return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
@@ -106,7 +107,7 @@ final class ActionTable {
      * Whether the operation helps to finish work in progress, such as a half-done fork; see {@link Finishing#steps}.
      */
     boolean finishes(int action) {
-        return finishes[action];
+        return finishesPendingWork[action];
     }
 
     /** Whether {@link Teardown} uses the operation to free all memory once no work is in progress. */
@@ -114,7 +115,7 @@ final class ActionTable {
         return Teardown.uses(ops[action]);
     }
 
-    /** The action's operation if it saves tags with an injected allocation failure; otherwise null. */
+    /** The action's operation if it saves tags, and is told to let an allocation for them fail; otherwise null. */
     @Nullable
     SavesTags tagSaveWithInjectedFailure(int action) {
         if (ops[action] instanceof SavesTags save && save.tagalloc().injects()) {

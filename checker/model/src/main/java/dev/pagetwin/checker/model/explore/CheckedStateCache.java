@@ -6,16 +6,22 @@ import dev.pagetwin.checker.model.explore.engine.Fingerprint;
  * Remembers the states in which an exhaustive search has already compared the implementation with the specification.
  * Most steps reach such a state, and can skip the comparison.
  *
- * <p>A state is looked up by its {@link Fingerprint}, a 128-bit hash of the whole state. The cache answers with the
- * state's <em>key</em>, which the search engine needs and which is slow to compute. The key is another 128-bit hash. It
- * is the same for all states that differ only in the numbering of processes, frames and swap slots.
+ * <p>The cache is a map from one 128-bit hash of a state to another:
  *
- * <p>The engine has a set of the keys that it has visited, but that set cannot replace this cache. A key is computed
- * mostly from the specification's state, so an implementation that has gone wrong could have the key of a visited
- * state.
+ * <ul>
+ *   <li>The {@link Fingerprint} is what is looked up. It is a quick hash of the exact state.
+ *   <li>The <em>key</em> is the answer. The search engine needs it to recognise states that it has visited. It is slow
+ *       to compute, because it must not depend on the numbering of processes, frames and swap slots.
+ * </ul>
  *
- * <p>Each worker thread has its own instance of this class. All instances share one hash table, without locking. An
- * entry may get lost at any time, which only costs another comparison.
+ * <p>So two states that differ only in using frame 0 or frame 1 have different fingerprints, but the same key.
+ *
+ * <p>The engine's set of visited keys cannot replace this cache. A key is computed mostly from the specification's
+ * state, so an implementation that has gone wrong could have the key of a visited state.
+ *
+ * <p>Each worker thread has its own instance of this class. All instances share one hash table, without locking. A
+ * state can be in two places of that table: at its {@link #homeOf home}, or in the {@link #neighbourOf neighbour} of
+ * its home. An entry may get lost at any time, which only costs another comparison.
  */
 final class CheckedStateCache {
     private static final int INITIAL_ENTRIES = 1 << 14;
@@ -27,22 +33,17 @@ final class CheckedStateCache {
     private static final int KEY_HI = 2;
     private static final int KEY_LO = 3;
 
-    /** A worker doubles the table once it has added more states than the capacity divided by this. */
-    private static final int GROWTH_DIVISOR = 4;
-
     private final SharedTable shared;
 
     /** The shared table's array, as of this worker's last lookup. */
     private long[] table;
 
-    /** The {@link #homeOf home} of the state that was looked up last. */
-    private int lastHome;
-
+    /** How many states this worker has added since it last asked the table to grow. */
     private int addedSinceGrowth;
 
-    // The key that was found or added last. These fields save the allocation of a result object.
-    private long keyHi;
-    private long keyLo;
+    // The result of lookUp or add. Returning the two halves in an object would cost an allocation in every step.
+    private long lastKeyHi;
+    private long lastKeyLo;
 
     /** @param maxEntries the maximum number of 32-byte entries: a power of two, at least 2 */
     CheckedStateCache(int maxEntries) {
@@ -62,47 +63,51 @@ final class CheckedStateCache {
     /** Looks a state up; if it is there, {@link #keyHi()} and {@link #keyLo()} then give its key. */
     boolean lookUp(Fingerprint state) {
         table = shared.table;
-        lastHome = homeOf(table, state.lo());
-        return readKeyAndMatch(lastHome, state) || readKeyAndMatch(neighbourOf(lastHome), state);
+        int home = homeOf(table, state.lo());
+        return tryEntry(home, state) || tryEntry(neighbourOf(home), state);
     }
 
+    /** Reads the entry at an offset, and returns whether it is for this state. If so, its key is now the last key. */
+    private boolean tryEntry(int offset, Fingerprint state) {
+        lastKeyHi = table[offset + KEY_HI];
+        lastKeyLo = table[offset + KEY_LO];
+        long fingerprintHi = table[offset + FINGERPRINT_HI] ^ checksum(lastKeyHi, lastKeyLo);
+        return fingerprintHi == state.hi() && table[offset + FINGERPRINT_LO] == state.lo();
+    }
+
+    /** The upper half of the key that was found or added last. */
     long keyHi() {
-        return keyHi;
+        return lastKeyHi;
     }
 
+    /** The lower half of the key that was found or added last. */
     long keyLo() {
-        return keyLo;
+        return lastKeyLo;
     }
 
-    /** Adds a state with its key. The last call of {@link #lookUp} must have been for this state. */
+    /** Adds a state that {@link #lookUp} has not found. {@link #keyHi()} and {@link #keyLo()} then give its key. */
     void add(Fingerprint state, long newKeyHi, long newKeyLo) {
-        keyHi = newKeyHi;
-        keyLo = newKeyLo;
-        moveToNeighbour(table, lastHome);
-        table[lastHome + FINGERPRINT_HI] = state.hi() ^ keyChecksum();
-        table[lastHome + FINGERPRINT_LO] = state.lo();
-        table[lastHome + KEY_HI] = keyHi;
-        table[lastHome + KEY_LO] = keyLo;
+        lastKeyHi = newKeyHi;
+        lastKeyLo = newKeyLo;
+        int home = homeOf(table, state.lo());
+        moveToNeighbour(table, home);
+        table[home + FINGERPRINT_HI] = state.hi() ^ checksum(newKeyHi, newKeyLo);
+        table[home + FINGERPRINT_LO] = state.lo();
+        table[home + KEY_HI] = newKeyHi;
+        table[home + KEY_LO] = newKeyLo;
         addedSinceGrowth++;
-        if (addedSinceGrowth > capacityOf(table) / GROWTH_DIVISOR) {
+        boolean hasFilledQuarterOfTable = addedSinceGrowth > capacityOf(table) / 4;
+        if (hasFilledQuarterOfTable) {
             shared.grow(table);
             addedSinceGrowth = 0;
         }
-    }
-
-    /** Reads the key of the entry at an offset, and returns whether that entry is for this state. */
-    private boolean readKeyAndMatch(int offset, Fingerprint state) {
-        keyHi = table[offset + KEY_HI];
-        keyLo = table[offset + KEY_LO];
-        long fingerprintHi = table[offset + FINGERPRINT_HI] ^ keyChecksum();
-        return fingerprintHi == state.hi() && table[offset + FINGERPRINT_LO] == state.lo();
     }
 
     /**
      * An entry stores its fingerprint XORed with this checksum of its key. Two threads may write one entry at once, and
      * leave the fingerprint of one state with the key of another. Thanks to the XOR, such an entry matches no state.
      */
-    private long keyChecksum() {
+    private static long checksum(long keyHi, long keyLo) {
         return keyHi ^ Long.rotateLeft(keyLo, 32);
     }
 
@@ -116,7 +121,7 @@ final class CheckedStateCache {
         return offset ^ ENTRY_WORDS;
     }
 
-    /** Makes room at an offset. If there is an entry, it overwrites its neighbour. */
+    /** Makes room at an offset, by moving its entry to the neighbouring place. The old neighbour is lost. */
     private static void moveToNeighbour(long[] table, int offset) {
         boolean isOccupied = table[offset + FINGERPRINT_LO] != 0;
         if (isOccupied) {
@@ -144,6 +149,7 @@ final class CheckedStateCache {
                 return;
             }
             long[] grown = new long[2 * old.length];
+            // Empty entries are copied too. They all land at offset 0, where they cost at most the first two entries.
             for (int offset = 0; offset < old.length; offset += ENTRY_WORDS) {
                 int home = homeOf(grown, old[offset + FINGERPRINT_LO]);
                 moveToNeighbour(grown, home);

@@ -29,25 +29,38 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state in the exhaustive search of {@link ContpteTieModel}. That search checks the
- * implementation against the <em>core</em> {@link ContpteBlocks}, a small specification of contiguous PTEs. The full
- * specification does not run, so a state is just a snapshot of the implementation.
+ * Computes the successors of a state in the search of {@link ContpteTieModel}, which ties the implementation to the
+ * <em>core</em> {@link ContpteBlocks}, a small specification of contiguous PTEs: the core must allow every PTE write
+ * and TLB flush of the implementation. The full specification does not run, so a state is just a snapshot of the
+ * implementation.
  *
- * <p>The search engine first calls {@link #load} with a state. Then {@link #expand} runs each operation from this
- * <em>loaded</em> state; an {@code action} is the number of an operation. A {@link ContpteExplainer} checks that the
- * core allows the operation's PTE writes and TLB flushes. If so, the successor is emitted to the engine's {@link Sink}.
+ * <p>The search engine first calls {@link #load} with a state. Then {@link #expand} does this for each {@code action},
+ * which is the number of an operation:
  *
- * <p>If the search has races, each operation runs again, while another CPU accesses a contpte block that the operation
- * writes. That access is tried at each of the {@link RaceMoments}.
+ * <ol>
+ *   <li>Run the operation on the kernel, starting from the loaded state.
+ *   <li>Ask a {@link ContpteExplainer} whether the core allows the operation's writes and flushes. If so, pass the new
+ *       state to the engine's {@link Sink}.
+ *   <li>If the search has races, repeat both while another CPU accesses a contpte block that the operation writes. That
+ *       access is tried at each of the {@link RaceMoments}.
+ * </ol>
  */
 final class ContpteExpander extends MachineExpander {
-    /** The loaded state's valid PTEs, and the translator that has converted them into the core's types. */
+    /**
+     * The loaded state as the core sees it.
+     *
+     * @param translator converts the kernel's page tables to the core's types
+     * @param ptes the valid PTEs of the loaded state, so converted
+     */
     private record CoreView(ContpteStates translator, Map<Address, Pte> ptes) {}
 
     /** The effects of one run with a race. Of several runs with equal effects, only the first is checked. */
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
 
-    /** Reading the kernel's state needs a {@link Machine} from which to copy user space's stores. They are unused. */
+    /**
+     * A placeholder. {@link Implementation#readState} takes the specification's state, to learn what user space has
+     * stored. This search has no such state, and does not look at stored values.
+     */
     private final Machine bootMachine;
 
     private final Kernel kernel;
@@ -58,8 +71,8 @@ final class ContpteExpander extends MachineExpander {
     private final Snapshot bootSnapshot;
 
     /**
-     * Hardware sets two bits in a PTE, dirty and young, but the core has only one such bit. So everything is checked
-     * twice, with one translator for each bit.
+     * Convert the kernel's page tables to the core's types. Hardware sets two bits in a PTE, dirty and young, but the
+     * core has only one such bit. So everything is checked twice, with one translator for each bit.
      */
     private final List<ContpteStates> translators = new ArrayList<>();
 
@@ -93,6 +106,7 @@ final class ContpteExpander extends MachineExpander {
     public void load(long[] words, int from, int length) {
         loadedSnapshot = Snapshot.unpacked(words, from, length);
         kernel.restore(loadedSnapshot);
+        // The superclass's field "loaded" holds the same state in the specification's types.
         loaded.setMachine(impl.readState(bootMachine));
         loadedViews.clear();
         for (ContpteStates translator : translators) {
@@ -123,7 +137,7 @@ final class ContpteExpander extends MachineExpander {
                 sink.violatingTransition(action, "throws " + e);
                 kernel.restore(loadedSnapshot);
             }
-            // The next action starts without a race.
+            // Forget the race that runWithRace has recorded, if any.
             loaded.endVariant();
         }
     }
@@ -135,7 +149,7 @@ final class ContpteExpander extends MachineExpander {
         }
         // The accesses that another CPU could have made to the contpte blocks that the operation has just written.
         Set<PteRace> races = settings.preset().hasRaces() ? impl.raceWindows().racesInWrittenBlocks() : Set.of();
-        emitIfExplained(action, kernel.snapshot(loadedSnapshot), sink);
+        emitIfCoreAllows(action, currentSnapshot(), sink);
         for (PteRace race : races) {
             if (setsBit(race) && race.isPossible(loaded.machine())) {
                 takeAtEachMoment(action, race, sink);
@@ -144,7 +158,10 @@ final class ContpteExpander extends MachineExpander {
         kernel.restore(loadedSnapshot);
     }
 
-    /** Whether the racing access sets a bit in the PTE. A store does; a load does only if young bits get cleared. */
+    /**
+     * Whether the racing access sets a bit in the PTE. A store does. A load sets the young bit, so it matters only if
+     * the preset has the operations that clear that bit, which are the group "age".
+     */
     private boolean setsBit(PteRace race) {
         return race.access() == RacingAccess.STORE
                 || (race.access() == RacingAccess.LOAD && settings.preset().enablesPath("age"));
@@ -158,10 +175,11 @@ final class ContpteExpander extends MachineExpander {
             RaceOutcome outcome = runWithRace(action, moment);
             boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
             if (hardwareSetBit && seenOutcomes.add(outcome)) {
-                count(ContpteTieModel.RACED, sink);
-                emitIfExplained(action, outcome.state(), sink);
+                incrementCounter(ContpteTieModel.RACED, sink);
+                emitIfCoreAllows(action, outcome.state(), sink);
             }
-            moment = RaceMoments.next(moment, impl.raceOverlapped());
+            boolean accessCameBeforeEndOfStep = impl.raceOverlapped();
+            moment = RaceMoments.next(moment, accessCameBeforeEndOfStep);
         }
     }
 
@@ -171,14 +189,23 @@ final class ContpteExpander extends MachineExpander {
         loaded.beginVariant(raced);
         kernel.restore(loadedSnapshot);
         impl.run(raced);
-        return new RaceOutcome(impl.events(), kernel.snapshot(loadedSnapshot));
+        return new RaceOutcome(impl.events(), currentSnapshot());
+    }
+
+    /** The kernel's current state. If that equals the loaded state, its snapshot is reused, which saves a copy. */
+    private Snapshot currentSnapshot() {
+        return kernel.snapshot(loadedSnapshot);
     }
 
     /** Emits the state that the kernel has just reached if the core allows how it got there, or reports a failure. */
-    private void emitIfExplained(int action, Snapshot after, Sink sink) {
+    private void emitIfCoreAllows(int action, Snapshot after, Sink sink) {
         for (CoreView view : loadedViews) {
+            // The explainer matches the writes and flushes with steps of the core. Count how often each step occurs.
             ContpteExplainer explainer = new ContpteExplainer(
-                    view.translator(), view.ptes(), loaded.currentOp(action), coreStep -> count(coreStep, sink));
+                    view.translator(),
+                    view.ptes(),
+                    loaded.currentOp(action),
+                    nameOfCoreStep -> incrementCounter(nameOfCoreStep, sink));
             if (!explainer.explains(impl.events())) {
                 sink.violatingTransition(action, TieModel.LEAVES_THE_CORE);
                 return;
@@ -187,7 +214,7 @@ final class ContpteExpander extends MachineExpander {
         emit(action, after, sink);
     }
 
-    private static void count(String counterName, Sink sink) {
+    private static void incrementCounter(String counterName, Sink sink) {
         sink.count(ContpteTieModel.COUNTERS.indexOf(counterName));
     }
 

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>for each invariant, how often its precondition held;
  *   <li>for each monitor (a rule about the PTE writes and TLB flushes of a step), how often its precondition held;
- *   <li>for each monitor that only warns and asks for a human's review, how often it was broken;
+ *   <li>for each "review" monitor, how often it was broken. That does not fail the search, but asks a human to look;
  *   <li>for each progress property (calls can finish, all memory can be freed), the states that tested it;
  *   <li>for each race, such as a fork during a migration, the states in which it was under way;
  *   <li>for each kind of operation and each reason to reject it, how often it was rejected for that reason;
@@ -35,8 +35,8 @@ import java.util.stream.Collectors;
  *       which it held.
  * </ol>
  *
- * <p>Rejections, monitors and invariants about steps are counted once per step. The rest is counted once per state,
- * unless its comment says otherwise.
+ * <p>A counter about states grows by at most 1 per state. A counter about steps grows with each step: these are the
+ * rejections, the monitors, and those invariants that speak about a step.
  */
 final class CoverageCounters {
     private static final int REASONS = Rejection.values().length;
@@ -50,7 +50,7 @@ final class CoverageCounters {
     private static final int FIRST_REJECTION = FIRST_RACE + RaceCounters.NAMES.size();
     private static final int FIRST_SINGLE = FIRST_REJECTION + Ops.KINDS.size() * REASONS;
 
-    /** The names of all counters. */
+    /** The names of the counters, by index. The design's conditions are not included, since they vary. */
     static final List<String> NAMES = names();
 
     /** The names of the hardware monitors. */
@@ -75,7 +75,7 @@ final class CoverageCounters {
     /** States in which that search for progress gave up at its limit. */
     static final int PROGRESS_UNDECIDED = FIRST_SINGLE + 5;
 
-    /** In a search that combines features, such as {@code swap+fork}: the states in which all act on the same page. */
+    /** In a search that combines features, such as {@code swap+fork}: states in which one page is affected by all. */
     static final int FEATURES_TOGETHER = FIRST_SINGLE + 6;
 
     /**

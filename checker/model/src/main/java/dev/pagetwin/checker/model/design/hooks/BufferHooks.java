@@ -29,7 +29,10 @@ public final class BufferHooks extends Mte {
     /** The saved tags, by swap slot. Each byte holds two tags. */
     private final Map<Integer, byte[]> buffers = new HashMap<>();
 
-    /** The design's own tag lock: the frames whose tags {@link #clearTags} is clearing. */
+    /**
+     * The design's own tag lock: the frames whose tags {@link #clearTags} is clearing. The lock is only for show: the
+     * design sets and clears it, but never waits for it.
+     */
     private final BitSet locked = new BitSet();
 
     /** Leaves the tags of a new page to {@link #setPte}. */
@@ -39,8 +42,8 @@ public final class BufferHooks extends Mte {
     /**
      * Initialises the tags when a PTE first makes them accessible.
      *
-     * <p>This override also tests the kernel's optimised loops. They may skip a call of this method only if a {@code
-     * Guarantee} annotation describes its effect. There is no such annotation here, so they must call it.
+     * <p>The body is the same as in {@link Mte}, but lacks that method's {@code Guarantee} annotation, which lets the
+     * kernel's optimised loops skip the call. So this override tests that those loops can also make every call.
      */
     @Override
     public void setPte(int mm, int va, long newPte) {
@@ -65,6 +68,7 @@ public final class BufferHooks extends Mte {
         if (!env().tagged(pfn)) {
             return true;
         }
+        // Like mte_allocate_tag_storage(): a buffer for the tags of one page.
         byte[] buffer = env().allocateTagStorage();
         if (buffer != null) {
             env().readTags(pfn, buffer);
@@ -94,6 +98,7 @@ public final class BufferHooks extends Mte {
         }
     }
 
+    /** Nothing is left to free at the end of swapoff, since {@link #swapInvalidatePage} has freed each buffer. */
     @Override
     public void swapInvalidateArea(int type) {}
 
@@ -141,15 +146,23 @@ public final class BufferHooks extends Mte {
             case ANON -> m.file().entries().keys().stream().noneMatch(offset -> isShmemPageAt(m, offset, page));
             case ANON_EXCLUSIVE -> m.page(page).exclusive();
             case KSM -> folio.ksm();
-            // These two flags are set if any page of the folio is mapped, or pinned.
-            case MAPPED ->
-                m.entries(Pte.Present.class, pte -> m.head(pte.page()).equals(head)) > 0;
-            case PINNED ->
-                m.mms().any(mm -> mm.pins().any(pin -> m.head(pin.page()).equals(head)));
+            case MAPPED -> isFolioMapped(m, head);
+            case PINNED -> isFolioPinned(m, head);
             case MTE_TAGGED -> m.page(page).tagged();
             // PG_mte_lock stays set once the page is tagged.
             case MTE_LOCK -> m.page(page).tagState() != TagState.UNTAGGED;
         };
+    }
+
+    /** Whether a PTE maps any page of the folio. */
+    private static boolean isFolioMapped(Machine m, Pfn head) {
+        int mappingPtes = m.entries(Pte.Present.class, pte -> m.head(pte.page()).equals(head));
+        return mappingPtes > 0;
+    }
+
+    /** Whether a process has pinned any page of the folio. */
+    private static boolean isFolioPinned(Machine m, Pfn head) {
+        return m.mms().any(mm -> mm.pins().any(pin -> m.head(pin.page()).equals(head)));
     }
 
     /** Whether the page holds this offset of the shmem file, in the page cache or in the swap cache. */

@@ -12,8 +12,9 @@ import java.util.stream.IntStream;
 
 /**
  * A correct sample design for contpte, for pagetwin's own test suite, written as a user would write it. It
- * <em>folds</em> a block of PTEs (sets {@code PTE_CONT} in all of them) as soon as they map consecutive pages of one
- * folio, and unfolds it before one of them is cleared. It flushes the TLB only where the CPU needs that.
+ * <em>folds</em> a block of PTEs (sets {@code PTE_CONT} in all of them) when the last PTE of the block is set, if they
+ * then map consecutive pages of one folio. It unfolds the block before one of them is cleared. It flushes the TLB only
+ * where the CPU needs that.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach() sets env before any other call
 public final class FoldingHooks implements PageTableHooks {
@@ -107,6 +108,7 @@ public final class FoldingHooks implements PageTableHooks {
     /** Whether the PTEs of a block map aligned, consecutive frames of one folio, all with the same flags. */
     private boolean canFold(int mm, int block) {
         long first = env.read(mm, block);
+        // The two tests differ: a PROT_NONE PTE is present but not valid, and one of the zero page is the reverse.
         if (!PteCodec.isPresent(first) || !PteCodec.isValid(first)) {
             return false;
         }
@@ -126,16 +128,19 @@ public final class FoldingHooks implements PageTableHooks {
      * @param change sets or clears {@code PTE_CONT} in a PTE
      */
     private void convert(int mm, int block, LongUnaryOperator change) {
-        long first = env.exchange(mm, block, PteCodec.NONE);
+        // The block's first PTE, which collects the young and dirty bits of all the others.
+        long merged = env.exchange(mm, block, PteCodec.NONE);
         for (int i = 1; i < env.contPtes(); i++) {
-            first = PteCodec.withFlagsOf(first, env.exchange(mm, block + i, PteCodec.NONE));
+            merged = PteCodec.withFlagsOf(merged, env.exchange(mm, block + i, PteCodec.NONE));
         }
-        // Only a CPU with a low level of break-before-make (BBM) support needs the flush.
-        if (env.bbmLevel() < Cpu.BBM_WITHOUT_ABORTS) {
+        // Without a flush, the TLB may hold an old and a new entry for one address. Only CPUs with the highest level of
+        // break-before-make (BBM) support never abort on that.
+        boolean mayAbortOnTlbConflict = env.bbmLevel() < Cpu.BBM_WITHOUT_ABORTS;
+        if (mayAbortOnTlbConflict) {
             env.flush(mm, block, env.contPtes());
         }
         for (int i = 0; i < env.contPtes(); i++) {
-            env.write(mm, block + i, PteCodec.advance(change.applyAsLong(first), i));
+            env.write(mm, block + i, PteCodec.advance(change.applyAsLong(merged), i));
         }
     }
 

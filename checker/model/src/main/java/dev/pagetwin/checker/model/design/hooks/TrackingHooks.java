@@ -39,10 +39,12 @@ public final class TrackingHooks extends MteSwapTags {
     /** The target of an empty PTE. */
     private static final int NOTHING = -1;
 
-    private static final int NO_SHMEM_PAGE = -1;
-
     /** The target of a swap entry for slot 0. */
     private static final int FIRST_SLOT = -2;
+
+    private static final int NO_SHMEM_PAGE = -1;
+
+    // ---- the shadow copy
 
     /** The target of each PTE. All arrays and bit sets about PTEs are indexed by {@link #index}. */
     private int[] targets = {};
@@ -50,23 +52,8 @@ public final class TrackingHooks extends MteSwapTags {
     /** The PTEs through which user space can read tags. */
     private final BitSet exposesTags = new BitSet();
 
-    /** The PTEs of a child that the running fork has dealt with: it has called {@link #copyPte}, or needs no call. */
-    private final BitSet copied = new BitSet();
-
-    /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
-    private final BitSet lazyFree = new BitSet();
-
-    /** For each PTE, the file offset of the shmem page that it mapped after the previous step. */
-    private int[] shmemOffsets = {};
-
-    /** For each PTE, its target before a hook changed it in this step, or {@link #NOTHING}. */
-    private int[] oldTargets = {};
-
     /** The address spaces that exist. */
     private final BitSet alive = new BitSet();
-
-    /** The address spaces that a fork is still filling. */
-    private final BitSet beingForked = new BitSet();
 
     /** The frames that are in use. */
     private final BitSet allocated = new BitSet();
@@ -77,6 +64,27 @@ public final class TrackingHooks extends MteSwapTags {
     /** The slots that were read since their page left the swap cache. */
     private final BitSet readFromDevice = new BitSet();
 
+    // ---- for the check that fork calls copyPte for each PTE of the child
+
+    /** The address spaces that a fork is still filling. One that this step has created counts too, forked or not. */
+    private final BitSet beingForked = new BitSet();
+
+    /** The PTEs of a child for which fork owes no call of {@link #copyPte}: it has made the call, or needs none. */
+    private final BitSet copied = new BitSet();
+
+    // ---- for recognising the PTEs that reclaim may clear without calling a hook
+
+    /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
+    private final BitSet lazyFree = new BitSet();
+
+    /** For each PTE, the file offset of the shmem page that it mapped after the previous step. */
+    private int[] shmemOffsets = {};
+
+    // ---- for recognising the calls of setPte that only unfold a contpte block
+
+    /** For each PTE, its target before a hook changed it in this step, or {@link #NOTHING}. */
+    private int[] oldTargets = {};
+
     // ---- address spaces
 
     @Override
@@ -85,7 +93,7 @@ public final class TrackingHooks extends MteSwapTags {
             allocateArrays();
         }
         alive.set(mm);
-        // Assume a fork. If there is none, hooksReportEachPte clears the bit after this step.
+        // This hook is not told whether a fork has called it. The bit is corrected after the step.
         beingForked.set(mm);
         copied.clear(index(mm, 0), index(mm + 1, 0));
     }
@@ -111,20 +119,26 @@ public final class TrackingHooks extends MteSwapTags {
     public void setPte(int mm, int va, long newPte) {
         if (!isRewriteByUnfold(mm, va, newPte)) {
             boolean holdsSwapEntry = targets[index(mm, va)] <= FIRST_SLOT;
-            require(!holdsSwapEntry, "setPte over a swap entry without restoreOne");
+            requireThat(!holdsSwapEntry, "setPte over a swap entry without restoreOne");
             recordPte(mm, va, newPte);
         }
         super.setPte(mm, va, newPte);
     }
 
     /**
-     * Whether a call of {@link #setPte} only repeats the PTE's old target. For example, {@link #zapPte} reports that a
-     * PTE of a contpte block is going to be cleared. Before it clears the PTE, the kernel unfolds the block: it sets
-     * each PTE again, without the contiguous bit. That must not bring the PTE back into the shadow copy.
+     * Whether a call of {@link #setPte} comes from unfolding a contpte block, and must be ignored. For example:
+     *
+     * <ol>
+     *   <li>{@link #zapPte} announces that a PTE of frame 5 is going to be cleared. The shadow PTE becomes empty, and
+     *       its old target is 5.
+     *   <li>The kernel first unfolds the block: it sets each PTE again, without the contiguous bit. So {@code setPte}
+     *       reports frame 5 once more.
+     *   <li>The kernel clears the PTE, and calls no further hook. So the shadow PTE must have stayed empty.
+     * </ol>
      */
     private boolean isRewriteByUnfold(int mm, int va, long newPte) {
-        int ptesPerBlock = env().geometry().cont();
-        return ptesPerBlock != 1 && oldTargets[index(mm, va)] == targetOf(newPte);
+        boolean hasContpte = env().geometry().cont() != 1;
+        return hasContpte && oldTargets[index(mm, va)] == targetOf(newPte);
     }
 
     @Override
@@ -176,7 +190,7 @@ public final class TrackingHooks extends MteSwapTags {
     @Override
     public void restoreOne(int mm, int va, long newPte, int slot, int pfn) {
         requireTarget(mm, va, slotTarget(slot));
-        require(PteCodec.pfn(newPte) == pfn, "restoreOne with the PTE of another page");
+        requireThat(PteCodec.pfn(newPte) == pfn, "restoreOne with the PTE of another page");
         // Only forget the swap entry. The kernel reports the new PTE with setPte.
         recordPte(mm, va, PteCodec.NONE);
     }
@@ -213,7 +227,7 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void swapCacheRead(int slot, int pfn) {
-        require(
+        requireThat(
                 readFromDevice.get(slot) && allocated.get(pfn),
                 "swapCacheRead without swapSlotRead, or into a free frame");
         onlyOnDevice.clear(slot);
@@ -246,7 +260,10 @@ public final class TrackingHooks extends MteSwapTags {
             return false;
         }
         // A swap-in that bypasses the swap cache "claims" its slot. That swap-in must have called swapSlotRead.
-        return readFromDevice.get(slot.index()) || !spec.claimed(slot);
+        if (spec.claimed(slot)) {
+            return readFromDevice.get(slot.index());
+        }
+        return true;
     }
 
     /**
@@ -260,8 +277,8 @@ public final class TrackingHooks extends MteSwapTags {
     /**
      * Whether the shadow copy has the specification's address spaces and PTEs.
      *
-     * <p>This method runs after each step, so it also does the bookkeeping for which there is no hook. It reads from
-     * the specification whether a fork has ended, and which PTEs reclaim may drop without calling a hook.
+     * <p>Unlike a normal invariant, this one also changes the design's state. Some events have no hook, such as the end
+     * of a fork. This method runs after each step, so it can read those events from the specification.
      */
     @Always
     boolean hooksReportEachPte(Machine spec) {
@@ -272,9 +289,12 @@ public final class TrackingHooks extends MteSwapTags {
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
                 int pteIndex = index(id.index(), va.index());
-                agrees &= forkHasReportedPte(spec, id, pteIndex, pte);
+                // Catch up with what has happened without a hook.
+                excusePinnedPageFromCopyPte(spec, pteIndex, pte);
                 clearIfRemovedWithoutHook(spec, pteIndex, pte);
-                agrees &= shadowPteMatches(pteIndex, pte);
+
+                agrees &= !hasForkMissedCopyPte(id, pteIndex, pte) && shadowPteMatches(pteIndex, pte);
+
                 prepareForNextStep(spec, pteIndex, pte);
             }
             beingForked.set(id.index(), spec.beingForked(id));
@@ -282,14 +302,19 @@ public final class TrackingHooks extends MteSwapTags {
         return agrees;
     }
 
-    /** False if a running fork has given the child this PTE, and has left out a call of {@link #copyPte}. */
-    private boolean forkHasReportedPte(Machine spec, MmId child, int pteIndex, @Nullable Pte pte) {
-        // If the parent's page is pinned, fork gives the child an exclusive copy, and need not call copyPte. Note that
-        // now. The copy may be swapped out before the fork ends, and could then not be recognised.
+    /**
+     * If the parent's page is pinned, fork gives the child an exclusive copy, and need not call {@link #copyPte}. This
+     * must be noted at once: the copy may be swapped out before the fork ends, and could then not be recognised.
+     */
+    private void excusePinnedPageFromCopyPte(Machine spec, int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
             copied.set(pteIndex);
         }
-        return pte == null || !beingForked.get(child.index()) || copied.get(pteIndex);
+    }
+
+    /** Whether a running fork has given the child this PTE, and has left out the call of {@link #copyPte}. */
+    private boolean hasForkMissedCopyPte(MmId child, int pteIndex, @Nullable Pte pte) {
+        return pte != null && beingForked.get(child.index()) && !copied.get(pteIndex);
     }
 
     /**
@@ -300,6 +325,7 @@ public final class TrackingHooks extends MteSwapTags {
         if (pte instanceof Pte.Present || pte instanceof Pte.Migration || pte instanceof Pte.Swap) {
             return;
         }
+        // The array starts out filled with 0, which is out of range on a machine without a shmem file.
         int offset = shmemOffsets[pteIndex];
         boolean isStillInFile = offset != NO_SHMEM_PAGE
                 && offset < spec.bounds().offsets()
@@ -380,12 +406,12 @@ public final class TrackingHooks extends MteSwapTags {
 
     /** Throws unless the shadow copy has this target at the address. */
     private void requireTarget(int mm, int va, int target) {
-        require(targets[index(mm, va)] == target, "a PTE that earlier hooks have not put at this address");
+        requireThat(targets[index(mm, va)] == target, "a PTE that earlier hooks have not put at this address");
     }
 
-    private static void require(boolean holds, String found) {
+    private static void requireThat(boolean holds, String problemOtherwise) {
         if (!holds) {
-            throw new IllegalStateException("found " + found);
+            throw new IllegalStateException("found " + problemOtherwise);
         }
     }
 }
