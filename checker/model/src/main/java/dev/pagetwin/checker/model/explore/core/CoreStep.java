@@ -36,8 +36,8 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
     }
 
     /**
-     * Lists each step with each combination of arguments. {@code values} gives the possible arguments for each
-     * parameter type.
+     * Lists each step with each combination of arguments. {@code values}, which {@code CoreSizes} supplies, gives the
+     * possible arguments for each parameter type.
      */
     static List<CoreStep> withAllArguments(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
         List<CoreStep> steps = new ArrayList<>();
@@ -73,6 +73,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
             return MethodHandles.insertArguments(MethodHandles.lookup().unreflect(method), 1, arguments.toArray())
                     .asType(MethodType.methodType(void.class, Record.class));
         } catch (IllegalAccessException e) {
+            // This cannot happen, since methodsOf returns only public methods.
             throw new IllegalStateException(method + " is public", e);
         }
     }

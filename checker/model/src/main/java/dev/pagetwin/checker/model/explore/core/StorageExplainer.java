@@ -21,8 +21,8 @@ import java.util.function.Consumer;
  * for tags are in {@code tagBlocks}.
  */
 public final class StorageExplainer {
-    /** The current state of the core. It starts as the state before the operation, and each step changes it. */
-    private final DynamicTagStorage core;
+    /** Starts as the state before the operation, and each step changes it. */
+    private final DynamicTagStorage current;
     /** The state after the operation, which the steps must reach. */
     private final DynamicTagStorage goal;
 
@@ -30,7 +30,7 @@ public final class StorageExplainer {
     private final Consumer<String> takenSteps;
 
     private StorageExplainer(DynamicTagStorage before, DynamicTagStorage goal, Consumer<String> takenSteps) {
-        this.core = CoreRecords.copy(before);
+        this.current = CoreRecords.copy(before);
         this.goal = goal;
         this.takenSteps = takenSteps;
     }
@@ -47,40 +47,53 @@ public final class StorageExplainer {
         }
         StorageExplainer explainer = new StorageExplainer(before, after, takenSteps);
         try {
-            explainer.freeAndAllocate(op);
+            explainer.freeSoftOfflinedPage(op);
+            explainer.freeAndAllocate();
             explainer.reserve();
             explainer.giveTags();
         } catch (StepDisabled forbidden) {
             return false;
         }
-        return explainer.core.equals(after);
+        return explainer.current.equals(after);
+    }
+
+    /**
+     * Soft offline frees a page and at once allocates it again, to keep it out of use. The page is allocated both
+     * before and after, so the difference between the states does not show this. Once the page is freed here,
+     * {@link #freeAndAllocate} sees a difference, and allocates it.
+     */
+    private void freeSoftOfflinedPage(Op op) {
+        if (op instanceof SoftOffline offline && canHaveTags(offline.page())) {
+            takeEach("free", current::free, Set.of(offline.page()));
+        }
+    }
+
+    private boolean canHaveTags(Pfn page) {
+        return current.tagsIn().containsKey(page);
     }
 
     /** Takes the steps that cancel reservations, free pages and allocate pages. */
-    private void freeAndAllocate(Op op) {
-        // Soft offline frees a page and at once allocates it again, to keep it out of use. The difference between the
-        // states does not show this, so free the page here. The last line of this method allocates it again.
-        // Only a page that can have tags (a key of tagsIn) needs this.
-        if (op instanceof SoftOffline offline && core.tagsIn().containsKey(offline.page())) {
-            takeEach("free", core::free, Set.of(offline.page()));
-        }
-        Set<Pfn> noLongerReserving = minus(core.reserving(), goal.reserving());
+    private void freeAndAllocate() {
+        Set<Pfn> noLongerReserving = minus(current.reserving(), goal.reserving());
         Set<Pfn> cancelled = minus(noLongerReserving, goal.reserved());
-        takeEach("cancelReserve", core::cancelReserve, cancelled);
-        takeEach("free", core::free, minus(core.allocated(), goal.allocated()));
-        takeEach("allocate", core::allocate, minus(goal.allocated(), core.allocated()));
+        takeEach("cancelReserve", current::cancelReserve, cancelled);
+        takeEach("free", current::free, minus(current.allocated(), goal.allocated()));
+        takeEach("allocate", current::allocate, minus(goal.allocated(), current.allocated()));
     }
 
-    /** Takes the steps that reserve tag storage. One operation may both begin and finish a reservation. */
+    /**
+     * Takes the steps that reserve tag storage. One operation may both begin and finish a reservation. The core
+     * reserves for a whole folio at once, so all pages that begin, or finish, are passed to it as one folio.
+     */
     private void reserve() {
-        Set<Pfn> finished = minus(goal.reserved(), core.reserved());
+        Set<Pfn> finished = minus(goal.reserved(), current.reserved());
         // A page must begin its reservation if the goal has it waiting or finished, and it is not waiting yet.
         Set<Pfn> newlyReserving = new HashSet<>(goal.reserving());
         newlyReserving.addAll(finished);
-        newlyReserving.removeAll(core.reserving());
-        takeForFolio("beginReserve", core::beginReserve, newlyReserving);
-        takeEach("takeBlock", core::takeBlock, minus(goal.tagBlocks(), core.tagBlocks()));
-        takeForFolio("finishReserve", core::finishReserve, finished);
+        newlyReserving.removeAll(current.reserving());
+        takeOnceForAll("beginReserve", current::beginReserve, newlyReserving);
+        takeEach("takeBlock", current::takeBlock, minus(goal.tagBlocks(), current.tagBlocks()));
+        takeOnceForAll("finishReserve", current::finishReserve, finished);
     }
 
     /**
@@ -89,8 +102,8 @@ public final class StorageExplainer {
      * <em>parks</em> its tags in a kernel buffer.
      */
     private void giveTags() {
-        takeEach("mapTagged", core::mapTagged, minus(goal.tagged(), core.tagged()));
-        takeEach("copyTags", core::copyTags, minus(goal.parked(), core.parked()));
+        takeEach("mapTagged", current::mapTagged, minus(goal.tagged(), current.tagged()));
+        takeEach("copyTags", current::copyTags, minus(goal.parked(), current.parked()));
     }
 
     /** Takes a step once for each of the arguments. */
@@ -101,10 +114,10 @@ public final class StorageExplainer {
         }
     }
 
-    /** Takes a step once for all pages of a folio together. Does nothing if the set is empty. */
-    private void takeForFolio(String name, Consumer<Set<Pfn>> step, Set<Pfn> folio) {
-        if (!folio.isEmpty()) {
-            step.accept(folio);
+    /** Takes a step once, with all pages as its argument. Does nothing if there are no pages. */
+    private void takeOnceForAll(String name, Consumer<Set<Pfn>> step, Set<Pfn> pages) {
+        if (!pages.isEmpty()) {
+            step.accept(pages);
             takenSteps.accept(name);
         }
     }

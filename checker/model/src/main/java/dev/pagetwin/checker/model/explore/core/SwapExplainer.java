@@ -26,9 +26,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code fault} and then {@code initTags}. The table gives only the names of the steps, so the explainer tries all
  * arguments that agree with those of the operation. A sequence <em>explains</em> the operation if it leads from the
  * state before the operation to the state after it.
- *
- * <p>A <em>call</em> is a system call or page fault that consists of several operations. For example, munmap zaps its
- * PTEs one operation at a time.
  */
 public final class SwapExplainer {
     /** The result of {@link #explain} if no sequence of core steps fits. */
@@ -37,31 +34,22 @@ public final class SwapExplainer {
     /** The sequences of core steps that the operation may take, as lists of step names. */
     private final List<List<String>> sequences;
 
-    /** The operation's argument {@code mm}, or null if it has none. */
+    /** The process that runs the operation. Null if the operation names no process, as in writeback. */
     private final @Nullable MmId mm;
 
-    /**
-     * Whether the operation has an address among its arguments. If not, its core steps must stay within the address
-     * range of the call that the process has in progress.
-     */
-    private final boolean hasAddress;
+    /** Whether the operation names the address that it acts on. */
+    private final boolean namesAddress;
 
-    /** The core steps that fit the operation's arguments. */
+    /** The core steps that agree with the operation's arguments. */
     private final Map<String, List<CoreStep>> stepsByName;
 
     private SwapExplainer(Op op, List<CoreStep> candidates) {
         this.sequences = SwapTable.sequencesOf(Ops.kindOf(op).name());
-        Map<String, Object> arguments = new HashMap<>();
-        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-            Object value = arg.of(op);
-            if (value != null) {
-                arguments.put(arg.name(), value);
-            }
-        }
+        Map<String, Object> arguments = argumentsByName(op);
         this.mm = arguments.get("mm") instanceof MmId id ? id : null;
-        this.hasAddress = arguments.containsKey("va");
+        this.namesAddress = arguments.containsKey("va");
         this.stepsByName = candidates.stream()
-                .filter(step -> agreesWithOperation(step, arguments))
+                .filter(step -> agreeWhereBothHaveValues(argumentsByName(step), arguments))
                 .collect(Collectors.groupingBy(CoreStep::name));
     }
 
@@ -72,58 +60,38 @@ public final class SwapExplainer {
     }
 
     /**
-     * Whether a core step has the same process, address, page, slot and tag as the operation. An argument that only one
-     * of the two has is ignored.
-     */
-    private static boolean agreesWithOperation(CoreStep step, Map<String, Object> operationArguments) {
-        Map<String, Object> stepArguments = new HashMap<>();
-        for (Object value : step.arguments()) {
-            if (value instanceof Address address) {
-                stepArguments.put("mm", address.mm());
-                stepArguments.put("va", address.va());
-            } else if (value instanceof Pfn) {
-                stepArguments.put("page", value);
-            } else if (value instanceof SlotId) {
-                stepArguments.put("slot", value);
-            } else if (value instanceof Integer) {
-                stepArguments.put("tag", value);
-            }
-        }
-        for (Map.Entry<String, Object> argument : stepArguments.entrySet()) {
-            Object required = operationArguments.get(argument.getKey());
-            if (required != null && !argument.getValue().equals(required)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /**
      * Finds a sequence of core steps that explains a successful run of the operation. Returns the index of the sequence
      * in {@link SwapTable#sequencesOf}, or {@link #UNEXPLAINED}.
      *
-     * @param taken the operation as it ran in the full specification
+     * <p>A system call or fault may consist of several operations. For example, munmap zaps its PTEs one operation at
+     * a time. An operation that is part of such a {@link Call} must also obey {@link CallRanges}.
+     *
+     * @param transition the operation as it ran in the full specification
      * @param before the state before the operation, mapped to the core
      * @param after the state after the operation, mapped to the core
      */
-    public int explain(TakenStep taken, TaggedSwap before, TaggedSwap after) {
-        // The call that the operation is part of, or null.
-        Call call = mm == null ? null : taken.call(mm);
-        Machine machineAfter = taken.after();
-        boolean callHasEnded =
-                mm != null && machineAfter.alive(mm) && machineAfter.mm(mm).call() == null;
-        // A call that has just ended must have handled every PTE in its range.
-        if (mm != null && callHasEnded && !CallRanges.isComplete(call, mm, machineAfter, after)) {
-            return UNEXPLAINED;
+    public int explain(TakenStep transition, TaggedSwap before, TaggedSwap after) {
+        Call enclosingCall = null;
+        if (mm != null) {
+            enclosingCall = transition.call(mm);
+            if (endedWithPtesLeft(enclosingCall, mm, transition.after(), after)) {
+                return UNEXPLAINED;
+            }
         }
-        // An operation that has its own address is not limited to the range of the call.
-        Call limitingCall = hasAddress ? null : call;
+        // If the operation names an address, its steps are bound to that. If not, they must stay in the call's range.
+        Call limitingCall = namesAddress ? null : enclosingCall;
         for (int i = 0; i < sequences.size(); i++) {
             if (leadsTo(before, sequences.get(i), limitingCall, after)) {
                 return i;
             }
         }
         return UNEXPLAINED;
+    }
+
+    /** Whether the process is back from its call, although the call has missed a PTE in its range. */
+    private static boolean endedWithPtesLeft(@Nullable Call call, MmId mm, Machine machineAfter, TaggedSwap coreAfter) {
+        boolean hasEnded = machineAfter.alive(mm) && machineAfter.mm(mm).call() == null;
+        return hasEnded && !CallRanges.isComplete(call, mm, machineAfter, coreAfter);
     }
 
     /**
@@ -142,5 +110,47 @@ public final class SwapExplainer {
             }
         }
         return false;
+    }
+
+    /** The arguments of an operation, such as {@code {mm=A, va=v0}}. Those that are null are left out. */
+    private static Map<String, Object> argumentsByName(Op op) {
+        Map<String, Object> arguments = new HashMap<>();
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            Object value = arg.of(op);
+            if (value != null) {
+                arguments.put(arg.name(), value);
+            }
+        }
+        return arguments;
+    }
+
+    /** The arguments of a core step, under the names that operations use for them. */
+    private static Map<String, Object> argumentsByName(CoreStep step) {
+        Map<String, Object> arguments = new HashMap<>();
+        for (Object value : step.arguments()) {
+            if (value instanceof Address address) {
+                arguments.put("mm", address.mm());
+                arguments.put("va", address.va());
+            } else if (value instanceof Pfn page) {
+                arguments.put("page", page);
+            } else if (value instanceof SlotId slot) {
+                arguments.put("slot", slot);
+            } else if (value instanceof Integer tag) { // the core's only int parameter is the tag of stg
+                arguments.put("tag", tag);
+            }
+        }
+        return arguments;
+    }
+
+    /** For example, {@code {page=p0, slot=s1}} agrees with {@code {page=p0}}, but not with {@code {page=p1}}. */
+    private static boolean agreeWhereBothHaveValues(
+            Map<String, Object> stepArguments, Map<String, Object> operationArguments) {
+        for (Map.Entry<String, Object> argument : stepArguments.entrySet()) {
+            Object required = operationArguments.get(argument.getKey());
+            if (required != null && !argument.getValue().equals(required)) {
+                return false;
+            }
+        }
+        return true;
     }
 }

@@ -30,7 +30,12 @@ public final class SwapStates {
 
     static TaggedSwap empty() {
         return new TaggedSwap(
-                new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashSet<>(), new HashMap<>(), new HashMap<>());
+                /* pages= */ new HashMap<>(),
+                /* ptes= */ new HashMap<>(),
+                /* swapCache= */ new HashMap<>(),
+                /* dirty= */ new HashSet<>(),
+                /* tagStore= */ new HashMap<>(),
+                /* expected= */ new HashMap<>());
     }
 
     static List<Address> addresses(Bounds bounds) {
@@ -43,21 +48,15 @@ public final class SwapStates {
 
     /**
      * The state of the core that corresponds to a machine. The machine must have only one tag per page. The result
-     * leaves out VMAs, data and locks. It also leaves out a page or slot whose only user is a page fault in progress.
+     * leaves out VMAs, data and locks. In the core a fault takes no time, so the result also leaves out a page or slot
+     * that only an unfinished fault is using.
      */
     public static TaggedSwap coreViewOf(Machine m) {
         TaggedSwap core = empty();
         m.mms().forEach((id, mm) -> addPtesAndMappedPages(core, m, id));
-        for (Address address : core.ptes().keySet()) {
-            int tagStoredByUser = m.stored(address.mm(), address.va()).tags().get(0);
-            core.expected().put(address, tagStoredByUser);
-        }
-        m.folios().forEach((page, folio) -> addPageAndSwapCacheEntry(core, m, page, folio.slot()));
-        m.tagStore().saved().forEach((slot, tags) -> {
-            if (!isHeldOnlyByFault(m, slot)) {
-                core.tagStore().put(slot, tags.get(0));
-            }
-        });
+        addExpectedTags(core, m);
+        m.folios().forEach((page, folio) -> addAllocatedPage(core, m, page, folio.slot()));
+        addSavedTags(core, m);
         return core;
     }
 
@@ -76,31 +75,74 @@ public final class SwapStates {
         }
     }
 
-    /**
-     * Adds a page to the core, with its swap cache entry and dirty bit.
-     *
-     * @param slot the page's slot, or null if the page is not in the swap cache
-     */
-    private static void addPageAndSwapCacheEntry(TaggedSwap core, Machine m, Pfn page, @Nullable SlotId slot) {
-        // Skip a page outside the swap cache on which a fault in progress holds a reference. If such a page is also
-        // mapped, addPtesAndMappedPages has added it already.
-        boolean isInUseByFault = slot == null && m.mms().any(mm -> mm.holds(page) > 0);
-        if (!isInUseByFault) {
-            core.pages().put(page, tagOf(m.page(page)));
-        }
-        if (slot != null) {
-            core.swapCache().put(page, slot);
-            if (isDirty(m, page, slot)) {
-                core.dirty().add(page);
-            }
+    private static void addPresent(TaggedSwap core, Machine m, Address address, Pfn page) {
+        core.ptes().put(address, new PresentPte(page));
+        core.pages().put(page, tagOf(m.page(page)));
+    }
+
+    private static int tagOf(Page page) {
+        return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
+    }
+
+    /** Adds the tag that each address with a PTE must read: the one that was stored there last. */
+    private static void addExpectedTags(TaggedSwap core, Machine m) {
+        for (Address address : core.ptes().keySet()) {
+            int expectedTag = m.stored(address.mm(), address.va()).tags().get(0);
+            core.expected().put(address, expectedTag);
         }
     }
 
-    /** Whether a slot has no swap entries left, and is kept only by a fault that bypasses the swap cache. */
-    private static boolean isHeldOnlyByFault(Machine m, SlotId slot) {
-        boolean isHeldByFault = m.claimed(slot);
-        int swapCount = m.users(slot);
-        return isHeldByFault && swapCount == 0;
+    /** @param slot the page's slot, or null if the page is not in the swap cache */
+    private static void addAllocatedPage(TaggedSwap core, Machine m, Pfn page, @Nullable SlotId slot) {
+        if (slot != null) {
+            addPageInSwapCache(core, m, page, slot);
+        } else if (!isReferencedByFault(m, page)) {
+            // A page that a fault references counts only if it is mapped, and the mapped pages are there already.
+            core.pages().put(page, tagOf(m.page(page)));
+        }
+    }
+
+    private static boolean isReferencedByFault(Machine m, Pfn page) {
+        return m.mms().any(mm -> mm.holds(page) > 0);
+    }
+
+    private static void addPageInSwapCache(TaggedSwap core, Machine m, Pfn page, SlotId slot) {
+        core.pages().put(page, tagOf(m.page(page)));
+        core.swapCache().put(page, slot);
+        // Why an unused page counts as dirty: suppose that only the page's last PTE is dirty, and is then zapped. The
+        // machine loses the dirty bit with the PTE, but the core's zap never makes a page clean.
+        if (m.folio(page).dirty() || hasDirtyPte(m, page) || isUnused(m, page, slot)) {
+            core.dirty().add(page);
+        }
+    }
+
+    private static boolean hasDirtyPte(Machine m, Pfn page) {
+        int dirtyPteCount =
+                m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page));
+        return dirtyPteCount > 0;
+    }
+
+    private static boolean isUnused(Machine m, Pfn page, SlotId slot) {
+        int mapcount = m.mappings(page);
+        return mapcount == 0 && !hasSwapEntries(m, slot);
+    }
+
+    private static boolean hasSwapEntries(Machine m, SlotId slot) {
+        return m.users(slot) != 0;
+    }
+
+    private static void addSavedTags(TaggedSwap core, Machine m) {
+        m.tagStore().saved().forEach((slot, tags) -> {
+            if (!isSlotKeptOnlyByFault(m, slot)) {
+                core.tagStore().put(slot, tags.get(0));
+            }
+        });
+    }
+
+    /** Whether a slot has no swap entries left, but a fault that bypasses the swap cache is still reading it. */
+    private static boolean isSlotKeptOnlyByFault(Machine m, SlotId slot) {
+        boolean isReadByFault = m.claimed(slot);
+        return isReadByFault && !hasSwapEntries(m, slot);
     }
 
     /**
@@ -111,37 +153,11 @@ public final class SwapStates {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean isAllocated =
                     m.slot(slot).state() == SlotState.IN_USE && m.deviceStateOf(slot) != SwapDeviceState.OFF;
-            boolean shouldBeAllocated = core.isInUse(slot) || isHeldOnlyByFault(m, slot);
+            boolean shouldBeAllocated = core.isInUse(slot) || isSlotKeptOnlyByFault(m, slot);
             if (shouldBeAllocated != isAllocated) {
                 return false;
             }
         }
         return true;
-    }
-
-    private static void addPresent(TaggedSwap core, Machine m, Address address, Pfn page) {
-        core.ptes().put(address, new PresentPte(page));
-        core.pages().put(page, tagOf(m.page(page)));
-    }
-
-    private static boolean hasDirtyPte(Machine m, Pfn page) {
-        return m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0;
-    }
-
-    private static int tagOf(Page page) {
-        return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
-    }
-
-    /**
-     * Whether the core sees a page in the swap cache as dirty. It does if the folio or one of its PTEs is dirty.
-     *
-     * <p>A page with neither PTEs nor swap entries also counts as dirty. The reason is that zapping a PTE discards the
-     * PTE's dirty bit. Without this rule, the zap would make a dirty page clean, which the core's zap never does.
-     */
-    private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
-        if (m.folio(page).dirty() || hasDirtyPte(m, page)) {
-            return true;
-        }
-        return m.mappings(page) == 0 && m.users(slot) == 0; // no PTEs and no swap entries
     }
 }

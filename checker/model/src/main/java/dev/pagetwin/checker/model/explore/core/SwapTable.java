@@ -14,49 +14,68 @@ import java.util.List;
  */
 public final class SwapTable {
     /**
-     * The first string of a row lists operations. The second is a sequence of steps that each of them may take. An
-     * empty sequence means that the core's state does not change. A step with a question mark is optional: for example,
-     * {@code "fault initTags?"} allows {@code fault} alone, or followed by {@code initTags}. An operation that is in
-     * several rows may follow any of them.
+     * Read {@code operations("fault").mayTake("fault", "initTags?")} as: the full specification's operation
+     * {@code fault} may take the core's step of the same name, and then optionally {@code initTags}. An operation that
+     * is in several rows may follow any of them.
      */
     private static final List<Row> ROWS = List.of(
-            row("mmap munmap mprotect madvise madvise-fork mremap fork exit load ldg gup-write", ""),
-            row("swapon swapoff swapoff.finish swapoff.interrupt flush-slot swap-in.lookup swap-in.retry", ""),
-            row("reclaim.isolate reclaim.putback reclaim.end-writeback cow.copy tag-init mprotect.clear-tags", ""),
-            row("fault", "fault initTags?"),
-            row("stg", "stg"),
-            row("store cow.reuse", "markDirty?"),
-            row("mprotect.change-pte swap-in-free.set-pte writable-swap-in", "initTags?"),
-            row("reclaim.add-to-swap", "addToSwap"),
-            row("reclaim.unmap", "unmap"),
-            row("reclaim.writeback", "writeback"),
-            row("reclaim.drop", "drop"),
-            row("free-swap reclaim.writeback reclaim.drop cow.reuse", "freeSwap"),
-            row("readahead willneed", "read"),
-            row("swap-in.read", "read?"),
-            row("swap-in.map writable-swap-in", "swapIn initTags?"),
+            operations("mmap", "munmap", "mprotect", "madvise", "madvise-fork").takeNoStep(),
+            operations("mremap", "fork", "exit", "load", "ldg", "gup-write").takeNoStep(),
+            operations("swapon", "swapoff", "swapoff.finish", "swapoff.interrupt")
+                    .takeNoStep(),
+            operations("flush-slot", "swap-in.lookup", "swap-in.retry").takeNoStep(),
+            operations("reclaim.isolate", "reclaim.putback", "reclaim.end-writeback")
+                    .takeNoStep(),
+            operations("cow.copy", "tag-init", "mprotect.clear-tags").takeNoStep(),
+            operations("fault").mayTake("fault", "initTags?"),
+            operations("stg").mayTake("stg"),
+            operations("store", "cow.reuse").mayTake("markDirty?"),
+            operations("mprotect.change-pte", "swap-in-free.set-pte", "writable-swap-in")
+                    .mayTake("initTags?"),
+            operations("reclaim.add-to-swap").mayTake("addToSwap"),
+            operations("reclaim.unmap").mayTake("unmap"),
+            operations("reclaim.writeback").mayTake("writeback"),
+            operations("reclaim.drop").mayTake("drop"),
+            // For example, if no swap entry needs the page any more, writeback frees the slot instead of writing.
+            operations("free-swap", "reclaim.writeback", "reclaim.drop", "cow.reuse")
+                    .mayTake("freeSwap"),
+            operations("readahead", "willneed").mayTake("read"),
+            operations("swap-in.read").mayTake("read?"),
+            operations("swap-in.map", "writable-swap-in").mayTake("swapIn", "initTags?"),
             // A swap-in that bypasses the swap cache takes all its core steps at the end, when it maps the page.
-            row("swap-in.map writable-swap-in", "read swapIn initTags? freeSwap"),
-            row("swap-in-free.slot", "swapIn freeSwap"),
-            row("unuse", "unuse initTags?"),
-            row("fork.copy-pte", "fork"),
-            row("mremap.move-pte", "mremap"),
+            operations("swap-in.map", "writable-swap-in").mayTake("read", "swapIn", "initTags?", "freeSwap"),
+            operations("swap-in-free.slot").mayTake("swapIn", "freeSwap"),
+            operations("unuse").mayTake("unuse", "initTags?"),
+            operations("fork.copy-pte").mayTake("fork"),
+            operations("mremap.move-pte").mayTake("mremap"),
             // Removing the last mapping of a page in the swap cache frees the page's slot (freeSwap). If the page is
             // locked, the slot stays until reclaim frees it, and the core sees the unused page as dirty (markDirty).
-            row("zap mremap.clear", "zap freeSwap?"),
-            row("zap mremap.clear", "zap markDirty"),
-            row("cow.map", "copyOnWrite freeSwap?"),
-            row("cow.map", "copyOnWrite markDirty"),
+            operations("zap", "mremap.clear").mayTake("zap", "freeSwap?"),
+            operations("zap", "mremap.clear").mayTake("zap", "markDirty"),
+            operations("cow.map").mayTake("copyOnWrite", "freeSwap?"),
+            operations("cow.map").mayTake("copyOnWrite", "markDirty"),
             // A copy-on-write fault has copied an untagged page, and another process has since initialised the tags of
             // the original. The copy now differs from the original, so the core sees it as a newly faulted page.
-            row("cow.map", "zap fault"));
+            operations("cow.map").mayTake("zap", "fault"));
 
     private record Row(List<String> operations, List<String> steps) {}
 
+    /** The first half of a row. */
+    private record Operations(List<String> names) {
+        Row mayTake(String... steps) {
+            return new Row(names, List.of(steps));
+        }
+
+        /** The operations leave the core's state as it is. */
+        Row takeNoStep() {
+            return new Row(names, List.of());
+        }
+    }
+
     private SwapTable() {}
 
-    private static Row row(String operations, String steps) {
-        return new Row(List.of(operations.split(" ")), steps.isEmpty() ? List.of() : List.of(steps.split(" ")));
+    private static Operations operations(String... names) {
+        return new Operations(List.of(names));
     }
 
     /**
@@ -67,28 +86,29 @@ public final class SwapTable {
         List<List<String>> sequences = new ArrayList<>();
         for (Row row : ROWS) {
             if (row.operations.contains(operation)) {
-                addSequences(List.of(), row.steps, sequences);
+                sequences.addAll(expandOptionalSteps(row.steps));
             }
         }
         return sequences;
     }
 
-    /**
-     * Adds to {@code sequences} each sequence that consists of {@code taken} followed by {@code rest}. Each optional
-     * step in {@code rest} is first left out, and then included.
-     */
-    private static void addSequences(List<String> taken, List<String> rest, List<List<String>> sequences) {
-        if (rest.isEmpty()) {
-            sequences.add(taken);
-            return;
+    /** Expands {@code [zap, freeSwap?]} to {@code [zap]} and {@code [zap, freeSwap]}, in that order. */
+    private static List<List<String>> expandOptionalSteps(List<String> steps) {
+        List<List<String>> sequences = List.of(List.of());
+        for (String step : steps) {
+            boolean isOptional = step.endsWith("?");
+            List<List<String>> extended = new ArrayList<>();
+            for (List<String> withoutStep : sequences) {
+                if (isOptional) {
+                    extended.add(withoutStep);
+                }
+                List<String> withStep = new ArrayList<>(withoutStep);
+                withStep.add(step.replace("?", ""));
+                extended.add(withStep);
+            }
+            sequences = extended;
         }
-        String step = rest.get(0);
-        if (step.endsWith("?")) {
-            addSequences(taken, rest.subList(1, rest.size()), sequences);
-        }
-        List<String> longer = new ArrayList<>(taken);
-        longer.add(step.replace("?", ""));
-        addSequences(longer, rest.subList(1, rest.size()), sequences);
+        return sequences;
     }
 
     /**

@@ -7,14 +7,14 @@ import java.util.Arrays;
  * start. Bit i of the string is bit {@code i % 64} of word {@code i / 64}.
  */
 public class Bits {
-    /** The bits of a word. */
+    /** A word is a {@code long}. */
     public static final int BITS_PER_WORD = 64;
 
     /** {@code bitOffset >> WORD_SHIFT} is {@code bitOffset / 64}, the index of the bit's word. */
     private static final int WORD_SHIFT = 6;
 
-    /** {@code bitOffset & BIT_IN_WORD} is {@code bitOffset % 64}, the bit's place in its word. */
-    private static final int BIT_IN_WORD = BITS_PER_WORD - 1;
+    /** {@code bitOffset & BIT_IN_WORD_MASK} is {@code bitOffset % 64}, the bit's place in its word. */
+    private static final int BIT_IN_WORD_MASK = BITS_PER_WORD - 1;
 
     // Odd multipliers with well-mixed bits, for the hash.
     private static final long LENGTH_MULTIPLIER = 0xD1B54A32D192ED03L;
@@ -22,7 +22,10 @@ public class Bits {
 
     private long[] words = new long[8];
 
-    /** A copy of the word that is being filled. {@link #put} adds to it, and then stores it in {@link #words}. */
+    /**
+     * The word that is being filled. {@link #put} adds to it, and overwrites its place in {@link #words}. So the array
+     * may hold old contents, and {@link #clear} need not zero it.
+     */
     private long lastWord;
 
     private int length;
@@ -43,7 +46,7 @@ public class Bits {
     /** Appends a value of {@code width} bits, at most 64. Its higher bits must be 0. */
     public final void put(long value, int width) {
         int start = length;
-        int usedInWord = start & BIT_IN_WORD;
+        int usedInWord = start & BIT_IN_WORD_MASK;
         lastWord |= value << usedInWord;
         words[start >> WORD_SHIFT] = lastWord;
         length = start + width;
@@ -61,6 +64,7 @@ public class Bits {
         if (length >> WORD_SHIFT == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
         }
+        // If the value began a word, nothing is left over. That needs a test, since Java's x >>> 64 is x, not 0.
         lastWord = used == 0 ? 0 : value >>> (BITS_PER_WORD - used);
         words[length >> WORD_SHIFT] = lastWord;
     }
@@ -104,10 +108,11 @@ public class Bits {
             return 0;
         }
         int word = from >> WORD_SHIFT;
-        int shift = from & BIT_IN_WORD;
+        int shift = from & BIT_IN_WORD_MASK;
         long value = words[word] >>> shift;
-        // A value that crosses a word boundary has its high bits in the next word.
-        if (shift + width > BITS_PER_WORD && word + 1 < words.length) {
+        boolean continuesInNextWord = shift + width > BITS_PER_WORD;
+        boolean hasNextWord = word + 1 < words.length;
+        if (continuesInNextWord && hasNextWord) {
             value |= words[word + 1] << (BITS_PER_WORD - shift);
         }
         long lowBitsMask = -1L >>> (BITS_PER_WORD - width);

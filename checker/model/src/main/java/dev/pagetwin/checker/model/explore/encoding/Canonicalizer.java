@@ -23,9 +23,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>Virtual addresses and file offsets are never renumbered, because the kernel walks a range in ascending order.
+ *
+ * <p>To use this class, give it and a {@link MachineEncoder} the same buffer. For each state, let the encoder fill the
+ * buffer, and then call {@link #canonicalEncoding}.
  */
 public final class Canonicalizer {
-    private static final BitSet NO_KINDS = new BitSet();
+    private static final BitSet KEEP_NO_IDS = new BitSet();
 
     /** The state, still with its old ids. */
     private final StateSections sections;
@@ -33,7 +36,7 @@ public final class Canonicalizer {
     /** The choice of new ids that is being tried. */
     private final Renumbering renumbering;
 
-    /** All orders of the address spaces. */
+    /** All orders of the address spaces. In {@code {2, 0, 1}}, the one with the old id 2 comes first, and gets id 0. */
     private final int[][] mmPermutations;
 
     /** For each address space of the current state, the hash of its contents. */
@@ -44,18 +47,18 @@ public final class Canonicalizer {
 
     private final FrameAndSlotNumbering frameAndSlotNumbering;
 
-    // The allowed numberings. These lists are empty if the ids are unrestricted.
+    // The allowed orders of the frames and slots, in the same form. These lists are empty if the ids are unrestricted.
     private final List<int[]> framePermutations;
     private final List<int[]> slotPermutations;
 
     private Bits smallestEncoding = new Bits();
     private Bits currentEncoding = new Bits();
 
-    /** @param state the buffer into which {@link MachineEncoder} writes each state that is to be renumbered */
-    public Canonicalizer(Bounds bounds, AnnotatedBits state) {
-        this.sections = new StateSections(bounds, state);
+    /** @param buffer the buffer that is shared with the {@link MachineEncoder} */
+    public Canonicalizer(Bounds bounds, AnnotatedBits buffer) {
+        this.sections = new StateSections(bounds, buffer);
         this.renumbering = new Renumbering(bounds);
-        this.frameAndSlotNumbering = new FrameAndSlotNumbering(bounds, state, sections, renumbering);
+        this.frameAndSlotNumbering = new FrameAndSlotNumbering(bounds, buffer, sections, renumbering);
         this.mmPermutations = Permutations.all(bounds.mms()).toArray(int[][]::new);
         boolean hasLargeFolios = bounds.order() > 0;
         boolean hasTagStorageRegions = !bounds.regions().isEmpty();
@@ -66,29 +69,25 @@ public final class Canonicalizer {
     }
 
     /**
-     * The canonical encoding of the state that is now in the constructor's buffer. The next call overwrites the result.
+     * The canonical encoding of the state that is now in the shared buffer. The next call overwrites the result.
      *
      * @param hidden state that only the implementation has, such as the tags in free frames. It is included in the
      *     encoding. Null in a search of the specification alone
      */
     public Bits canonicalEncoding(@Nullable HiddenState hidden) {
-        return canonicalEncodingKeepingIds(NO_KINDS, hidden);
+        return canonicalEncodingKeepingIds(KEEP_NO_IDS, hidden);
     }
 
     /**
-     * Like {@link #canonicalEncoding}, but appends the old ids of some kinds, so that states which differ in those ids
-     * stay different. This is needed if the code under test stores such ids, say PFNs, in its own data structures,
-     * where this class cannot renumber them.
+     * Like {@link #canonicalEncoding}, for code under test that stores ids in its own data structures, where this class
+     * cannot renumber them. If it stores PFNs, say, then two states that differ only in their PFNs may behave
+     * differently. To keep such states apart, the old PFNs are appended to the encoding.
      *
-     * @param keptKinds a set of {@link IdKinds}
+     * @param idKindsToKeep which ids to append: a subset of {@link IdKinds#MM}, {@link IdKinds#FRAME} and
+     *     {@link IdKinds#SLOT}
      */
-    public Bits canonicalEncodingKeepingIds(BitSet keptKinds, @Nullable HiddenState hidden) {
-        sections.setHiddenState(hidden);
-        frameAndSlotNumbering.findLinks();
-        for (int mm = 0; mm < mmHashes.length; mm++) {
-            mmHashes[mm] = sections.hashOfMmWithoutIds(mm);
-        }
-        smallestEncoding.clear();
+    public Bits canonicalEncodingKeepingIds(BitSet idKindsToKeep, @Nullable HiddenState hidden) {
+        prepareForNewState(hidden);
         for (int[] mmPermutation : mmPermutations) {
             if (!isSortedByHash(mmPermutation)) {
                 continue;
@@ -96,12 +95,22 @@ public final class Canonicalizer {
             renumbering.setPermutation(IdKinds.MM, mmPermutation);
             if (areIdsUnrestricted) {
                 frameAndSlotNumbering.assignAll();
-                encodeAndKeepIfSmallest(keptKinds);
+                encodeAndKeepIfSmallest(idKindsToKeep);
             } else {
-                tryEachFrameAndSlotPermutation(keptKinds);
+                tryEachFrameAndSlotPermutation(idKindsToKeep);
             }
         }
         return smallestEncoding;
+    }
+
+    /** Computes what does not depend on the choice of new ids. */
+    private void prepareForNewState(@Nullable HiddenState hidden) {
+        sections.setHiddenState(hidden);
+        frameAndSlotNumbering.findLinks();
+        for (int mm = 0; mm < mmHashes.length; mm++) {
+            mmHashes[mm] = sections.hashOfMmWithoutIds(mm);
+        }
+        smallestEncoding.clear();
     }
 
     /** Whether the hashes of the address spaces are ascending when they are taken in this order. */
@@ -114,20 +123,20 @@ public final class Canonicalizer {
         return true;
     }
 
-    private void tryEachFrameAndSlotPermutation(BitSet keptKinds) {
+    private void tryEachFrameAndSlotPermutation(BitSet idKindsToKeep) {
         for (int[] frames : framePermutations) {
             renumbering.setPermutation(IdKinds.FRAME, frames);
             for (int[] slots : slotPermutations) {
                 renumbering.setPermutation(IdKinds.SLOT, slots);
-                encodeAndKeepIfSmallest(keptKinds);
+                encodeAndKeepIfSmallest(idKindsToKeep);
             }
         }
     }
 
-    private void encodeAndKeepIfSmallest(BitSet keptKinds) {
+    private void encodeAndKeepIfSmallest(BitSet idKindsToKeep) {
         currentEncoding.clear();
         sections.copyRenumbered(renumbering, currentEncoding);
-        appendOldIds(keptKinds);
+        appendOldIds(idKindsToKeep);
         boolean isFirstEncoding = smallestEncoding.wordCount() == 0;
         if (isFirstEncoding || currentEncoding.sortsBefore(smallestEncoding)) {
             // Swapping the two buffers saves a copy.
@@ -137,8 +146,8 @@ public final class Canonicalizer {
         }
     }
 
-    private void appendOldIds(BitSet kinds) {
-        for (int kind = kinds.nextSetBit(0); kind >= 0; kind = kinds.nextSetBit(kind + 1)) {
+    private void appendOldIds(BitSet idKindsToKeep) {
+        for (int kind = idKindsToKeep.nextSetBit(0); kind >= 0; kind = idKindsToKeep.nextSetBit(kind + 1)) {
             for (int oldId : renumbering.oldIds(kind)) {
                 currentEncoding.put(oldId, Short.SIZE);
             }

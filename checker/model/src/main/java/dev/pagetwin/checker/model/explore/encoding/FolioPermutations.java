@@ -13,9 +13,10 @@ import java.util.stream.IntStream;
  * Lists the valid ways to renumber page frames or swap slots. The exhaustive search renumbers them to recognise states
  * that differ only in their numbering (symmetry reduction).
  *
- * <p>Large folios must stay aligned and contiguous. So frames and slots move only in aligned <em>blocks</em> of the
- * largest folio size. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
- * {@code [2, 3, 0, 1]}. A partial block at the end stays in place. The identity comes first in each list.
+ * <p>A permutation lists the old numbers in their new order. Large folios must stay aligned and contiguous. So frames
+ * and slots move only in aligned <em>blocks</em> of the largest folio size. With folios of two pages and four frames,
+ * the permutations are {@code [0, 1, 2, 3]} and {@code [2, 3, 0, 1]}. A partial block at the end stays in place. The
+ * identity comes first in each list.
  */
 public final class FolioPermutations {
     /**
@@ -27,8 +28,9 @@ public final class FolioPermutations {
     private FolioPermutations() {}
 
     /**
-     * The permutations of frames. Normally any two blocks may change places. But with dynamic tag storage, the tags of
-     * each frame lie in a fixed page of RAM. Two blocks may then change places only if one page holds all their tags.
+     * The permutations of frames. Normally any two blocks may change places. But with dynamic tag storage, the number
+     * of a frame decides which page of RAM holds its tags, and renumbering must not change that page. So two blocks
+     * may change places only if the tags of both lie entirely in the same page.
      */
     public static List<int[]> frames(Bounds bounds) {
         int blockSize = 1 << bounds.order();
@@ -92,8 +94,8 @@ public final class FolioPermutations {
         List<int[]> permutations = List.of(identity);
         for (List<Integer> group : groups) {
             // Permuting n blocks multiplies the number of permutations by n!.
-            boolean staysWithinLimit = factorial(group.size()) <= MAX_PERMUTATIONS / permutations.size();
-            if (group.size() > 1 && staysWithinLimit) {
+            int maxFactor = MAX_PERMUTATIONS / permutations.size();
+            if (group.size() > 1 && factorial(group.size()) <= maxFactor) {
                 permutations = withEachArrangementOf(group, blockSize, permutations);
             }
         }

@@ -9,13 +9,13 @@ import java.util.Arrays;
  * becomes frame 0, whatever its old id was. {@link Canonicalizer} uses this class when any frame or slot may take any
  * id.
  *
- * <p>To <em>assign</em> a frame or slot is to give it the lowest new id that is still free. {@link #assignAll} shows
- * the order. All variables here that name a frame or slot hold its old id.
+ * <p>{@link #assignAll} walks through the state. When it first meets a frame or slot, it <em>assigns</em> it the next
+ * new id: 0, then 1, and so on. All variables here that name a frame or slot hold its old id.
  */
 final class FrameAndSlotNumbering {
     private static final int NONE = -1;
 
-    /** The encoded state. It has a section for each address space, frame and slot, and lists the ids in each. */
+    /** The encoded state. It has a section for each address space, frame and slot, and knows the ids in each. */
     private final AnnotatedBits state;
 
     /** Finds and hashes the sections of {@link #state}. */
@@ -39,8 +39,8 @@ final class FrameAndSlotNumbering {
     }
 
     /**
-     * Finds the <em>links</em> of each frame: its slot in the swap cache, and its partner in a migration. Call this
-     * once for each state, before {@link #assignAll}.
+     * Finds each frame's slot in the swap cache, and its partner in a migration. Call this once for each state, before
+     * {@link #assignAll}.
      */
     void findLinks() {
         Arrays.fill(slotOfFrame, NONE);
@@ -49,11 +49,13 @@ final class FrameAndSlotNumbering {
             int section = sections.sectionOfFrame(frame);
             // The only slot in a frame's section is its swap slot, and the only frame is its migration target.
             for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
-                if (state.kindAt(i) == IdKinds.SLOT) {
-                    slotOfFrame[frame] = state.idAt(i);
-                } else if (state.kindAt(i) == IdKinds.FRAME) {
-                    migrationPartnerOf[frame] = state.idAt(i);
-                    migrationPartnerOf[state.idAt(i)] = frame;
+                int kind = state.kindAt(i);
+                int id = state.idAt(i);
+                if (kind == IdKinds.SLOT) {
+                    slotOfFrame[frame] = id;
+                } else if (kind == IdKinds.FRAME) {
+                    migrationPartnerOf[frame] = id;
+                    migrationPartnerOf[id] = frame;
                 }
             }
         }
@@ -63,20 +65,28 @@ final class FrameAndSlotNumbering {
     void assignAll() {
         renumbering.clear(IdKinds.FRAME);
         renumbering.clear(IdKinds.SLOT);
-        // 1. The frames and slots that PTEs, calls in progress and the shmem file's page cache refer to.
+        assignUsedByProcessesAndFile();
+        assignNeighboursOfAssigned();
+        assignRestInHashOrder();
+    }
+
+    /** Assigns the frames and slots that PTEs, calls in progress and the shmem file's page cache refer to. */
+    private void assignUsedByProcessesAndFile() {
         for (int mm : renumbering.oldIds(IdKinds.MM)) {
             assignReferencedBy(sections.sectionOfMm(mm));
         }
         assignReferencedBy(sections.sectionOfFile());
+    }
 
-        // 2. The frames and slots that are linked to those.
-        assignLinked();
-
-        // 3. The rest, by a hash of their contents. Equal hashes are taken to mean equal contents, whose order does not
-        // matter.
+    /**
+     * Assigns what the walk has not reached, such as free frames, by a hash of the contents. If two frames have the
+     * same contents, their order does not matter. If different contents happen to have the same hash, the search may
+     * visit a state twice under different ids, but it misses none.
+     */
+    private void assignRestInHashOrder() {
         while (renumbering.unassignedCount(IdKinds.FRAME) > 0) {
             renumbering.assignIfUnassigned(IdKinds.FRAME, unassignedWithSmallestHash(IdKinds.FRAME));
-            assignLinked();
+            assignNeighboursOfAssigned();
         }
         while (renumbering.unassignedCount(IdKinds.SLOT) > 0) {
             renumbering.assignIfUnassigned(IdKinds.SLOT, unassignedWithSmallestHash(IdKinds.SLOT));
@@ -93,21 +103,22 @@ final class FrameAndSlotNumbering {
     }
 
     /**
-     * Follows the links of each assigned frame and slot, in the order of their new ids, and assigns what it finds. The
-     * links of those are followed in turn.
+     * Assigns all that can be reached from the assigned frames and slots. A frame leads to its slot and its migration
+     * partner, and a slot leads to its frames in the swap cache.
+     *
+     * <p>The assigned frames serve as a work queue: this method goes through them by new id, and a newly assigned frame
+     * joins the end. The slots form a second queue, which is served when the first is empty.
      */
-    private void assignLinked() {
-        int framesDone = 0;
-        int slotsDone = 0;
+    private void assignNeighboursOfAssigned() {
+        int frameQueueHead = 0;
+        int slotQueueHead = 0;
         while (true) {
-            if (framesDone < renumbering.assignedCount(IdKinds.FRAME)) {
-                int frame = renumbering.oldIdOf(IdKinds.FRAME, /* newId= */ framesDone);
-                assignSlotAndPartnerOf(frame);
-                framesDone++;
-            } else if (slotsDone < renumbering.assignedCount(IdKinds.SLOT)) {
-                int slot = renumbering.oldIdOf(IdKinds.SLOT, /* newId= */ slotsDone);
-                assignFramesCachedAt(slot);
-                slotsDone++;
+            if (frameQueueHead < renumbering.assignedCount(IdKinds.FRAME)) {
+                assignSlotAndPartnerOf(renumbering.oldIdOf(IdKinds.FRAME, /* newId= */ frameQueueHead));
+                frameQueueHead++;
+            } else if (slotQueueHead < renumbering.assignedCount(IdKinds.SLOT)) {
+                assignFramesCachedAt(renumbering.oldIdOf(IdKinds.SLOT, /* newId= */ slotQueueHead));
+                slotQueueHead++;
             } else {
                 return;
             }

@@ -39,8 +39,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * if the flag is set. Not thread-safe.
  */
 public final class MachineDecoder {
-    /** The state at boot. Its maps are immutable, and a decoded state is built from extended copies of them. */
-    private final Machine boot;
+    /** The state at boot. Decoding starts from its immutable maps, and derives new ones with {@code with}. */
+    private final Machine initialState;
 
     private final Bounds bounds;
     private final Mm emptyMm;
@@ -49,7 +49,7 @@ public final class MachineDecoder {
 
     /** Creates a decoder for states with these bounds. */
     public MachineDecoder(Bounds bounds) {
-        this.boot = Machine.boot(bounds);
+        this.initialState = Machine.boot(bounds);
         this.bounds = bounds;
         this.emptyMm = Mm.empty(bounds.vaIds());
         this.in = new FieldReader(bounds);
@@ -60,8 +60,8 @@ public final class MachineDecoder {
         in.load(words, from, length);
         // The flag before each address space says whether its process exists.
         IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), id -> in.readFlag() ? readAddressSpace() : null);
-        IdMap<Pfn, Folio> folios = boot.folios();
-        IdMap<Pfn, Page> pages = boot.pages();
+        IdMap<Pfn, Folio> folios = initialState.folios();
+        IdMap<Pfn, Page> pages = initialState.pages();
         for (int i = 0; i < bounds.pages(); i++) {
             // A frame has its folio, if it is the folio's first frame, and then its own content.
             boolean isFirstFrameOfFolio = in.readFlag();
@@ -70,20 +70,28 @@ public final class MachineDecoder {
             }
             pages = pages.with(Pfn.of(i), readPage());
         }
-        IdMap<SlotId, Slot> slots = boot.slots();
-        IdMap<SlotId, Tags> savedTags = boot.tagStore().saved();
+
+        IdMap<SlotId, Slot> slots = initialState.slots();
+        IdMap<SlotId, Tags> savedTags = initialState.tagStore().saved();
         for (int i = 0; i < bounds.slots(); i++) {
-            SlotState state = SlotState.values()[in.readNibble()];
-            slots = slots.with(SlotId.of(i), new Slot(state, /* data= */ in.readNibble()));
+            slots = slots.with(SlotId.of(i), readSlotStateAndData());
             boolean hasSavedTags = in.readFlag();
             if (hasSavedTags) {
                 savedTags = savedTags.with(SlotId.of(i), readTags());
             }
         }
+
         SharedFile file = readFile();
-        IdMap<SwapDeviceId, SwapDeviceState> devices =
-                IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[in.readNibble()]);
+        IdMap<SwapDeviceId, SwapDeviceState> devices = readDevices();
         return new Machine(bounds, mms, file, folios, pages, slots, new TagStore(savedTags), devices);
+    }
+
+    private Slot readSlotStateAndData() {
+        return new Slot(SlotState.values()[in.readNibble()], /* data= */ in.readNibble());
+    }
+
+    private IdMap<SwapDeviceId, SwapDeviceState> readDevices() {
+        return IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[in.readNibble()]);
     }
 
     /** The length in words of the state that was decoded last. */
@@ -208,7 +216,7 @@ public final class MachineDecoder {
 
     /** Reads the shmem file: for each offset, its page cache entry and then its expected content. */
     private SharedFile readFile() {
-        SharedFile file = boot.file();
+        SharedFile file = initialState.file();
         for (int i = 0; i < bounds.offsets(); i++) {
             Offset offset = Offset.of(i);
             file = switch (in.readNibble()) {

@@ -31,7 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * space, frame and swap slot, and a last one for the shmem file and the swap devices.
  *
  * <p>An optional value is written as one bit, followed by the value if there is one. {@code putPresence(value)} writes
- * that bit, and returns whether the value is non-null.
+ * that bit, and returns whether the value is non-null. In the maps of a state, {@code get} returns null for a missing
+ * entry, and {@code at} is for entries that must exist.
  */
 public final class MachineEncoder {
     private final Bounds bounds;
@@ -65,7 +66,7 @@ public final class MachineEncoder {
         }
         for (int i = 0; i < bounds.slots(); i++) {
             out.beginSection();
-            putSlot(m, SlotId.of(i));
+            putSlotAndSavedTags(m, SlotId.of(i));
         }
         out.beginSection();
         for (int i = 0; i < bounds.offsets(); i++) {
@@ -78,7 +79,7 @@ public final class MachineEncoder {
         }
     }
 
-    private void putSlot(Machine m, SlotId slot) {
+    private void putSlotAndSavedTags(Machine m, SlotId slot) {
         out.putNibble(m.slot(slot).state().ordinal());
         out.putNibble(m.slot(slot).data());
         Tags savedTags = m.tagStore().saved().get(slot);

@@ -26,8 +26,8 @@ final class StateSections {
     private final int firstSlotSection;
     private final int fileSection;
 
-    /** A table of new ids, by kind and old id, that holds only zeros. A section copied with it shows no ids. */
-    private final int[][] zeroIds;
+    /** A renumbering, indexed by kind and old id, that turns every id into 0. Copying with it blanks out the ids. */
+    private final int[][] everyIdToZero;
 
     /** The buffer into which a section is copied to be hashed. */
     private final Bits scratch = new Bits();
@@ -44,7 +44,7 @@ final class StateSections {
         this.firstFrameSection = bounds.mms();
         this.firstSlotSection = firstFrameSection + bounds.pages();
         this.fileSection = firstSlotSection + bounds.slots();
-        this.zeroIds = new int[][] {new int[bounds.mms()], new int[bounds.pages()], new int[bounds.slots()]};
+        this.everyIdToZero = new int[][] {new int[bounds.mms()], new int[bounds.pages()], new int[bounds.slots()]};
     }
 
     void setHiddenState(@Nullable HiddenState hidden) {
@@ -86,7 +86,7 @@ final class StateSections {
 
     private void copyToScratchWithoutIds(int section) {
         scratch.clear();
-        state.copySection(section, zeroIds, scratch);
+        state.copySection(section, everyIdToZero, scratch);
     }
 
     /** Appends the whole state to {@code out}, with the sections in their new order and with the new ids in them. */
@@ -125,8 +125,10 @@ final class StateSections {
         out.put(hidden.data(slot), VALUE_BITS);
         boolean hasSavedTags = hidden.hasSavedTags(slot);
         out.put(hasSavedTags ? 1 : 0, 1);
-        for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
-            out.put(hidden.savedTag(slot, granule), VALUE_BITS);
+        if (hasSavedTags) {
+            for (int granule = 0; granule < bounds.granules(); granule++) {
+                out.put(hidden.savedTag(slot, granule), VALUE_BITS);
+            }
         }
     }
 }

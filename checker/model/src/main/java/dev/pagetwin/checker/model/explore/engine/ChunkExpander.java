@@ -19,23 +19,28 @@ final class ChunkExpander implements Sink {
     private final SuccessorCollector collector;
     private final boolean statesVaryInLength;
 
-    /** The length in longs of an encoded state, unless it varies; 0 if a state fits into its key of one long. */
-    private final int payloadWords;
+    /** The length in longs of each state in a chunk. Unused if the states vary in length. */
+    private final int fixedStateWords;
 
-    /** The {@link StatePosition} of the chunk's first state. The other states of the chunk follow it. */
+    /** The {@link Model#payloadWords}, only for checking the length of the successors. */
+    private final int expectedPayloadWords;
+
+    /** Where the chunk's first state is in its level, as a {@link StatePosition}. Add i to get that of state i. */
     private long chunkPosition;
 
     /** The index in the chunk of the state that is being expanded. */
     private int parentIndex;
 
-    /** The number of transitions that this state has had so far. */
-    private int transitionCount;
+    /** A state's transitions are numbered from 0, as the expander reports them. This is the number of the next. */
+    private int nextOrdinal;
 
     ChunkExpander(Model model, int partitionBits, FirstViolations violations) {
         this.expander = model.expander();
         this.violations = violations;
-        this.payloadWords = model.payloadWords();
-        this.statesVaryInLength = payloadWords == Model.VARIABLE;
+        this.expectedPayloadWords = model.payloadWords();
+        this.statesVaryInLength = expectedPayloadWords == Model.VARIABLE;
+        boolean stateIsSingleLong = expectedPayloadWords == 0; // such a state is its own key, and needs no payload
+        this.fixedStateWords = stateIsSingleLong ? 1 : expectedPayloadWords;
         this.collector = new SuccessorCollector(model, partitionBits);
         this.statistics =
                 new LevelCounts(model.actions().size(), model.counters().size());
@@ -65,10 +70,13 @@ final class ChunkExpander implements Sink {
      */
     void expand(SuccessorBatch batch, long position, int stateCount, long[] words) {
         beginChunk(batch, position);
-        int fixedLength = payloadWords == 0 ? 1 : payloadWords;
         int offset = 0;
         for (int i = 0; i < stateCount; i++) {
-            int length = statesVaryInLength ? (int) words[offset++] : fixedLength;
+            int length = fixedStateWords;
+            if (statesVaryInLength) {
+                length = (int) words[offset];
+                offset++;
+            }
             expander.load(words, offset, length);
             if (expander.violation() != null) {
                 violations.recordBadState(chunkPosition + i);
@@ -84,14 +92,16 @@ final class ChunkExpander implements Sink {
         collector.beginChunk(batch, position);
         chunkPosition = position;
         parentIndex = 0;
-        transitionCount = 0;
+        nextOrdinal = 0;
     }
 
     private void expandLoadedState(int indexInChunk) {
         parentIndex = indexInChunk;
-        transitionCount = 0;
+        nextOrdinal = 0;
         statistics.beginState();
         expander.expand(this);
+        int transitionCount = nextOrdinal;
+        // A SuccessorOrigin has only a limited number of bits for the ordinal.
         if (transitionCount > SuccessorOrigin.MAX_ORDINALS) {
             throw new IllegalStateException("a state has more than " + SuccessorOrigin.MAX_ORDINALS + " successors");
         }
@@ -101,25 +111,32 @@ final class ChunkExpander implements Sink {
     /** Collects a successor that fits into one long, which also serves as its key. */
     @Override
     public void successor(int action, long key) {
-        long origin = SuccessorOrigin.pack(parentIndex, transitionCount, action);
+        long origin = originOfNextTransition(action);
         countTransition(action);
         collector.add(origin, key);
     }
 
     /**
-     * Collects a successor that is encoded in {@code words}. Its key, which identifies it, is the pair of {@code hi}
-     * and {@code lo}, or only {@code lo} if keys have one word.
+     * Collects a successor that is encoded in {@code words}. The search recognises a state by its key, which is either
+     * a hash of 128 bits in two halves, or a unique number in {@code keyLow}.
      *
      * @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs
      */
     @Override
-    public void successor(int action, long hi, long lo, long[] words, int from, int length) {
-        if (!statesVaryInLength && length != payloadWords) {
-            throw new IllegalArgumentException("a state of " + length + " words instead of " + payloadWords);
+    public void successor(int action, long keyHigh, long keyLow, long[] words, int from, int length) {
+        if (!statesVaryInLength && length != expectedPayloadWords) {
+            throw new IllegalArgumentException("a state of " + length + " words instead of " + expectedPayloadWords);
         }
-        long origin = SuccessorOrigin.pack(parentIndex, transitionCount, action);
+        long origin = originOfNextTransition(action);
         countTransition(action);
-        collector.add(origin, hi, lo, words, from, length);
+        collector.add(origin, keyHigh, keyLow, words, from, length);
+    }
+
+    /**
+     * Says how a successor is reached: from which state, and by which of its transitions. A trace is built of these.
+     */
+    private long originOfNextTransition(int action) {
+        return SuccessorOrigin.pack(parentIndex, nextOrdinal, action);
     }
 
     /** Counts a transition that leads back to the state being expanded, and so has no new successor. */
@@ -131,7 +148,7 @@ final class ChunkExpander implements Sink {
     /** Records a transition that violates a property. */
     @Override
     public void violatingTransition(int action, String property) {
-        violations.recordBadStep(chunkPosition + parentIndex, transitionCount);
+        violations.recordBadStep(chunkPosition + parentIndex, nextOrdinal);
         countTransition(action);
     }
 
@@ -148,7 +165,7 @@ final class ChunkExpander implements Sink {
     }
 
     private void countTransition(int action) {
-        transitionCount++;
+        nextOrdinal++;
         statistics.countAction(action);
     }
 }

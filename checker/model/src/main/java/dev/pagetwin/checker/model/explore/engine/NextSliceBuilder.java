@@ -5,15 +5,13 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Builds one worker's {@link Slice} for the next level of a breadth-first search. The states are divided by their hash
- * into <em>partitions</em>, and a slice holds the states of several partitions. The inputs are the worker's previous
- * slice, and the messages in which all workers have sent it successor states. A builder is used once:
+ * Builds one worker's {@link Slice}, its share of the states, for the next level of a breadth-first search. A builder
+ * is used once. It reads the successor states that the workers have sent, and drops those that were visited before.
+ * The rest are the new <em>frontier</em>, which is expanded next.
  *
- * <ol>
- *   <li>The successor states in the messages are sorted into one {@link PartitionInbox} for each partition.
- *   <li>Each inbox drops the states that were visited before. The remaining states are the new <em>frontier</em>, which
- *       is expanded next. It is stored in <em>chunks</em>, which are arrays of consecutive states.
- * </ol>
+ * <p>The states are divided by their hash into <em>partitions</em>, and each partition is handled separately, by a
+ * {@link PartitionInbox}. A slice covers consecutive partitions. If it covers 16 to 31, then partition 18 has the
+ * {@code indexInSlice} 2.
  */
 final class NextSliceBuilder {
     /** The number of received words to buffer before delivering them to the inboxes. */
@@ -50,10 +48,14 @@ final class NextSliceBuilder {
 
     /** Sizes each inbox for twice as many states as its partition had in the previous frontier. */
     private void createInboxes() {
-        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            int previousStates = previous.frontierSizeOf(previous.firstPartition + partitionIndex);
-            inboxes[partitionIndex] = new PartitionInbox(model, /* expectedStates= */ 2 * previousStates);
+        for (int indexInSlice = 0; indexInSlice < inboxes.length; indexInSlice++) {
+            int previousStates = previous.frontierSizeOf(partitionAt(indexInSlice));
+            inboxes[indexInSlice] = new PartitionInbox(model, /* expectedStates= */ 2 * previousStates);
         }
+    }
+
+    private int partitionAt(int indexInSlice) {
+        return previous.firstPartition + indexInSlice;
     }
 
     /** Sorts the successors in the messages into the inboxes. */
@@ -62,9 +64,7 @@ final class NextSliceBuilder {
         long bufferedWords = 0;
         while (messages.hasNext()) {
             ShuffleMessage message = messages.next();
-            long sequenceNumber = ShuffleMessage.sequenceNumber(message.address());
-            if (sequenceNumber == ShuffleMessage.REPORT_SEQUENCE_NUMBER) {
-                // This message holds no states. The worker has sent itself its statistics for the previous level.
+            if (isReport(message)) {
                 next.report = message.words();
                 continue;
             }
@@ -78,12 +78,17 @@ final class NextSliceBuilder {
         deliverAndClear(buffered);
     }
 
+    /** Whether a message holds no states, but the statistics of the previous level, which a worker sends to itself. */
+    private static boolean isReport(ShuffleMessage message) {
+        return ShuffleMessage.sequenceNumber(message.address()) == ShuffleMessage.REPORT_SEQUENCE_NUMBER;
+    }
+
     /** Delivers buffered messages one partition at a time, so that the inbox's hash table stays in the CPU cache. */
     private void deliverAndClear(List<SuccessorMessage> buffered) {
-        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            int partition = previous.firstPartition + partitionIndex;
+        for (int indexInSlice = 0; indexInSlice < inboxes.length; indexInSlice++) {
+            int partition = partitionAt(indexInSlice);
             for (SuccessorMessage message : buffered) {
-                message.deliverStatesOfPartition(inboxes[partitionIndex], partition, partitionBits);
+                message.deliverStatesOfPartition(inboxes[indexInSlice], partition, partitionBits);
             }
         }
         buffered.clear();
@@ -92,14 +97,31 @@ final class NextSliceBuilder {
     /** Builds the frontier from the unvisited states in the inboxes. */
     private void buildFrontier() {
         List<Chunk> chunks = new ArrayList<>();
-        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
-            int partition = previous.firstPartition + partitionIndex;
-            // The inbox returns its states in several arrays, or segments. Each becomes one chunk.
-            for (SegmentedRecords.Segment segment :
-                    takeNewStates(partitionIndex).segments()) {
-                chunks.add(new Chunk(StatePosition.pack(partition, segment.firstRecordIndex()), segment));
-            }
+        for (int indexInSlice = 0; indexInSlice < inboxes.length; indexInSlice++) {
+            long[][] visitedKeys = previous.visitedRuns[indexInSlice];
+            PartitionInbox.NewStates found = inboxes[indexInSlice].findUnvisited(visitedKeys, next.newStatesByAction);
+            next.visitedRuns[indexInSlice] = found.allVisitedKeys();
+            next.links[indexInSlice] = found.parentLinks();
+            // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
+            inboxes[indexInSlice] = new PartitionInbox(model, /* expectedStates= */ 0);
+            addChunks(found.states(), partitionAt(indexInSlice), chunks);
         }
+        storeAsFrontier(chunks);
+    }
+
+    /** An array of consecutive encoded states, and the {@link StatePosition} of the first. */
+    private record Chunk(long firstStatePosition, SegmentedRecords.Segment states) {}
+
+    /** Adds a chunk for each of the arrays (segments) in which a partition's states are stored. */
+    private static void addChunks(SegmentedRecords states, int partition, List<Chunk> chunks) {
+        for (SegmentedRecords.Segment segment : states.segments()) {
+            long firstStatePosition = StatePosition.pack(partition, segment.firstRecordIndex());
+            chunks.add(new Chunk(firstStatePosition, segment));
+        }
+    }
+
+    /** Copies the chunks into the next slice. Spark serializes slices, and a slice holds only plain arrays. */
+    private void storeAsFrontier(List<Chunk> chunks) {
         next.chunkPositions = new long[chunks.size()];
         next.chunkSizes = new int[chunks.size()];
         next.chunks = new long[chunks.size()][];
@@ -110,19 +132,4 @@ final class NextSliceBuilder {
             next.chunks[i] = chunk.states().trimmed();
         }
     }
-
-    /**
-     * Returns the unvisited states of an inbox, and adds their keys, parent links and counts to the next slice.
-     */
-    private SegmentedRecords takeNewStates(int partitionIndex) {
-        PartitionInbox.NewStates found =
-                inboxes[partitionIndex].findUnvisited(previous.visitedRuns[partitionIndex], next.newStatesByAction);
-        next.visitedRuns[partitionIndex] = found.allVisitedKeys();
-        next.links[partitionIndex] = found.parentLinks();
-        // The inbox may be large. Replace it by an empty inbox, so that it can be garbage collected now.
-        inboxes[partitionIndex] = new PartitionInbox(model, /* expectedStates= */ 0);
-        return found.states();
-    }
-
-    private record Chunk(long firstStatePosition, SegmentedRecords.Segment states) {}
 }

@@ -12,9 +12,9 @@ import java.util.Arrays;
  *   <li>the <em>ordinal</em>: the index of the state among that parent's successors.
  * </ul>
  *
- * <p>The links are stored in the order of their states, each as two varints (integers of variable length). The parents
- * are ascending, so only the difference from the previous parent is stored: parents 5, 5, 8 become 5, 0, 3. A link then
- * takes about two bytes.
+ * <p>The links are stored in the order of their states, each as two varints (integers of variable length). The states
+ * arrive in the order of their parents, because the search sorts its messages that way. So only the difference from the
+ * previous parent is stored: parents 5, 5, 8 become 5, 0, 3. A link then takes about two bytes.
  */
 final class ParentLinks {
     /** Room for two varints of 64 bits. */
@@ -35,7 +35,7 @@ final class ParentLinks {
     /** The parent of the link that was added last. */
     private long lastParent;
 
-    /** Finds the link with this index in the {@link #bytes} of a trimmed instance. */
+    /** Finds the link with this index. {@code bytes} is what {@link #bytes()} has returned after {@link #trim}. */
     static ParentLookup.ParentLink linkAt(byte[] bytes, long index) {
         // A parent is stored as a difference from the previous one, so all earlier links must be read too.
         Reader reader = new Reader(bytes, bytes.length);

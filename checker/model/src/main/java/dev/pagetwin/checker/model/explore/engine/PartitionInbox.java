@@ -9,8 +9,8 @@ import java.util.BitSet;
  * divides all states into partitions by their hash. If a state arrives several times, the inbox keeps only the first
  * arrival. At the end of the level, {@link #findUnvisited} picks the states that no earlier level has visited.
  *
- * <p>A state arrives with a <em>key</em>, one or two longs that identify it. Unless the state fits into its key, it
- * also has a <em>payload</em>, its full encoding.
+ * <p>A state is recognised by its <em>key</em>, one or two longs. A small state is its own key. A larger state comes
+ * with a <em>payload</em>, its full encoding.
  */
 final class PartitionInbox {
     /**
@@ -22,19 +22,23 @@ final class PartitionInbox {
     private final int keyWords;
     private final boolean hasPayloads;
 
-    /** The length in longs of a whole state, or {@link Model#VARIABLE} if states differ in length. */
+    /** The length in longs of a state. If it is {@link Model#VARIABLE}, each state starts with its length instead. */
     private final int stateWords;
 
-    /** The set of keys that have arrived. It numbers them in the order of arrival. */
+    /** The set of keys that have arrived. It numbers them 0, 1, 2 and so on, in the order of arrival. */
     private final ArrivedKeys arrivedKeys;
 
-    /** The header of each state, in the order of arrival: its key, its parent's position, and its origin. */
+    /**
+     * A header for each state, in the order of arrival: {@code [key..., parent, origin]}. The parent is the
+     * {@link StatePosition} of the state from which it was reached. The {@link SuccessorOrigin} says by which step.
+     */
     private final SegmentedRecords headers;
 
-    // Where a header holds the parent's StatePosition, and the SuccessorOrigin (the step from that parent).
+    // The indexes of the parent and the origin in a header.
     private final int parentOffset;
     private final int originOffset;
 
+    /** A header is put together here, and then copied to {@link #headers}. */
     private final long[] headerBuffer;
 
     /** The payload of each state, in the order of arrival; empty if states have no payloads. */
@@ -79,34 +83,38 @@ final class PartitionInbox {
     /**
      * Picks the states that were not visited before.
      *
-     * @param visitedKeys the keys of the earlier levels, in a few sorted arrays that are called runs
-     * @param countsByAction for each action (kind of step), this method adds how many of the picked states it has
-     *     reached
+     * @param visitedKeys the keys of the earlier levels, in a few sorted arrays; see {@link SortedRuns}
+     * @param countsToIncrease a counter for each action (kind of step). Each picked state adds 1 to the counter of the
+     *     action that has reached it
      */
-    NewStates findUnvisited(long[][] visitedKeys, long[] countsByAction) {
-        BitSet visitedArrivals = arrivedKeys.arrivalsFoundIn(visitedKeys);
-        long[] newKeys = arrivedKeys.sortedRunWithout(visitedArrivals);
-        long[][] allVisitedKeys = SortedRuns.withRunAppended(visitedKeys, newKeys, keyWords);
+    NewStates findUnvisited(long[][] visitedKeys, long[] countsToIncrease) {
+        // Bit n is set if the state that has arrived as number n was visited before.
+        BitSet wasVisited = arrivedKeys.arrivalsFoundIn(visitedKeys);
+        long[] sortedNewKeys = arrivedKeys.sortedRunWithout(wasVisited);
+        long[][] allVisitedKeys = SortedRuns.withRunAppended(visitedKeys, sortedNewKeys, keyWords);
 
         ParentLinks links = new ParentLinks();
-        SegmentedRecords states = new SegmentedRecords(stateWords, CHUNK_WORDS);
+        SegmentedRecords newStates = new SegmentedRecords(stateWords, CHUNK_WORDS);
         SegmentedRecords.Cursor header = headers.cursor();
         SegmentedRecords.Cursor payload = payloads.cursor();
-        // Without payloads the state is its key, which is the start of its header.
-        SegmentedRecords.Cursor state = hasPayloads ? payload : header;
         for (int arrival = 0; arrival < arrivedKeys.size(); arrival++) {
             header.advance();
             if (hasPayloads) {
                 payload.advance();
             }
-            if (!visitedArrivals.get(arrival)) {
-                state.copyTo(states);
-                long origin = header.word(originOffset);
-                links.add(header.word(parentOffset), SuccessorOrigin.ordinalOf(origin));
-                countsByAction[SuccessorOrigin.actionOf(origin)]++;
+            if (wasVisited.get(arrival)) {
+                continue;
             }
+            if (hasPayloads) {
+                payload.copyTo(newStates);
+            } else {
+                header.copyTo(newStates); // copies only as much as a state is long, which is just the key
+            }
+            long origin = header.word(originOffset);
+            links.add(header.word(parentOffset), SuccessorOrigin.ordinalOf(origin));
+            countsToIncrease[SuccessorOrigin.actionOf(origin)]++;
         }
         links.trim();
-        return new NewStates(states, links.bytes(), allVisitedKeys);
+        return new NewStates(newStates, links.bytes(), allVisitedKeys);
     }
 }

@@ -52,7 +52,7 @@ public final class Search {
     /** Whether some thread has found a state or step that violates a property. */
     private volatile boolean foundViolation;
 
-    /** Why the search must end early, or null. */
+    /** Why the search should end early: an interrupt or the memory limit. Null if neither has happened. */
     private volatile @Nullable String stopReason;
 
     /**
@@ -85,11 +85,9 @@ public final class Search {
             acceptLevel(pool);
             while (coordinator.shouldContinue()) {
                 expandLevel(pool);
-                String reason = stopReason;
-                if (reason != null && !foundViolation) {
-                    // The search ends early. If it has found a stall, such as a deadlock, it reports that instead.
-                    SearchResult incomplete = coordinator.incomplete(reason);
-                    return coordinator.firstStallOrElse(incomplete, this::parentLinkOf);
+                String reason = reasonToGiveUp();
+                if (reason != null) {
+                    return resultOfGivingUp(reason);
                 }
                 acceptLevel(pool);
             }
@@ -101,31 +99,35 @@ public final class Search {
         }
     }
 
+    /**
+     * Why the threads must leave the current level unfinished, or null if they go on. Once a violation is found, they
+     * always finish the level, because the reported trace is chosen among all its violations.
+     */
+    private @Nullable String reasonToGiveUp() {
+        String reason = stopReason;
+        return foundViolation ? null : reason;
+    }
+
+    /** The result is "incomplete", unless an earlier level has a state that cannot make progress, as in a deadlock. */
+    private SearchResult resultOfGivingUp(String reason) {
+        return coordinator.firstStallOrElse(coordinator.incomplete(reason), this::parentLinkOf);
+    }
+
     private void expandLevel(WorkerPool pool) {
         for (SliceThread thread : threads) {
             thread.beginExpansion(coordinator.levelToExpand());
         }
-        pool.run(this::expandSlice);
+        pool.run(this::sendRemainingSuccessors);
         if (foundViolation) {
-            // Some threads may have stopped early, at an interrupt or the memory limit, before another thread found the
-            // violation. Let them finish, because the reported trace is chosen among all violations of the level.
-            pool.run(this::expandSlice);
+            // Thread 1 may have given up just before thread 2 found the violation. Let it finish the level after all.
+            pool.run(this::sendRemainingSuccessors);
         }
     }
 
-    /** Computes and sends the successors of one thread's frontier. If it stops early, another call continues. */
-    private void expandSlice(int threadNumber) {
+    /** Computes and sends the successors that a thread has not sent yet, until it is done or must give up. */
+    private void sendRemainingSuccessors(int threadNumber) {
         SliceThread thread = threads.get(threadNumber);
-        while (true) {
-            if (!foundViolation) {
-                updateStopReason();
-                if (stopReason != null) {
-                    return;
-                }
-            }
-            if (!thread.outbox.hasNext()) {
-                return;
-            }
+        while (!checkWhetherToGiveUp() && thread.outbox.hasNext()) {
             send(thread.outbox.next());
             if (thread.worker.foundViolation()) {
                 foundViolation = true;
@@ -143,12 +145,19 @@ public final class Search {
         }
     }
 
-    private void updateStopReason() {
+    /**
+     * Looks for an interrupt and at the memory limit, and sets {@link #stopReason}. After a violation, neither counts.
+     */
+    private boolean checkWhetherToGiveUp() {
+        if (foundViolation) {
+            return false;
+        }
         if (options.stop().shouldStop()) {
             stopReason = "interrupted";
         } else if (bytesInUse.get() > options.memory()) {
             stopReason = outOfMemory();
         }
+        return stopReason != null;
     }
 
     private static String outOfMemory() {
@@ -182,14 +191,15 @@ public final class Search {
 
     /** The data of one thread. The other threads only add to its inbox. */
     private static final class SliceThread {
-        /** Does the computing in both phases. */
+        /** The algorithm of both phases, which Spark runs too. This class holds the data that it works on. */
         private final SliceWorker worker;
 
         /** A cache of the states that this thread has sent, which saves sending them again. */
         private final SentKeys sent;
 
         /**
-         * The received messages, sorted by address, so that the result does not depend on the timing of the threads.
+         * The received messages. They are sorted by their address, that is, by the position of the states that they
+         * were computed from. So the result does not depend on the timing of the threads.
          */
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
@@ -200,6 +210,7 @@ public final class Search {
         /** The messages still to be sent. This iterator computes the successors in them on demand. */
         private Iterator<ShuffleMessage> outbox = Collections.emptyIterator();
 
+        /** This thread's visited states and frontier. Each level replaces the slice. */
         private Slice slice;
 
         /** The memory taken by the links of the levels before the current slice. */
@@ -224,11 +235,14 @@ public final class Search {
             for (byte[] links : slice.links()) {
                 olderLinkBytes += links.length;
             }
-            // The iterator removes each message from the inbox, so that its memory is freed as soon as it is read.
-            Iterator<ShuffleMessage> drainInbox =
-                    Stream.generate(inbox::remove).limit(inbox.size()).iterator();
-            slice = worker.accept(slice, drainInbox);
+            slice = worker.accept(slice, drainInbox());
             linksByLevel.add(slice.links());
+        }
+
+        /** An iterator that removes each message from the inbox, so that its memory is freed as soon as it is read. */
+        private Iterator<ShuffleMessage> drainInbox() {
+            int messageCount = inbox.size();
+            return Stream.generate(inbox::remove).limit(messageCount).iterator();
         }
     }
 }
