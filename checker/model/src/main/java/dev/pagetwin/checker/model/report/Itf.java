@@ -120,10 +120,10 @@ public final class Itf {
             return collection.stream().map(Itf::toItf).toList();
         }
         // An id is a record too, but is written as its name, such as "p0".
-        if (!(value instanceof Record record) || value instanceof Id) {
-            return ValueText.text(value);
+        if (value instanceof Record record && !(value instanceof Id)) {
+            return recordToItf(record);
         }
-        return recordToItf(record);
+        return ValueText.text(value);
     }
 
     private static Object recordToItf(Record record) {

@@ -12,6 +12,7 @@ import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
@@ -68,17 +69,22 @@ final class ObjectDescriptions {
         Accounting accounting = side.accounting();
         accounting.references().forEach((pfn, count) -> descriptions.addCounter(pfn, "refcount", count));
         accounting.mappings().forEach((pfn, count) -> descriptions.addCounter(pfn, "mapcount", count));
-        accounting.users().forEach((slot, count) -> descriptions.addCounter(slot, "swap count", count));
+        IdMap<SlotId, Integer> swapCounts = accounting.users();
+        swapCounts.forEach((slot, count) -> descriptions.addCounter(slot, "swap count", count));
         return descriptions.attributesByObject;
     }
 
-    /** Adds an object. Its key holds its kind, its name, and the ids that occur in the name. */
+    /**
+     * Adds an object. Its key holds its kind, its name, such as "p0 refcount", and the id that it is about, such as p0.
+     * By that id, a report tells whether the object has to do with the failure.
+     */
     private void put(TimelineKind.Key object, String... attributes) {
         attributesByObject.put(object, List.of(attributes));
     }
 
     private void addCounter(Id id, String counter, int count) {
-        put(TimelineKind.COUNTER.key(id + " " + counter, id), String.valueOf(count));
+        String name = id + " " + counter;
+        put(TimelineKind.COUNTER.key(name, id), String.valueOf(count));
     }
 
     /** Adds a process, its system call in progress, and each of its addresses. The process need not exist. */

@@ -96,12 +96,13 @@ public final class ObjectTimelines {
      * </ol>
      */
     public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> timelines, ReportFocus focus, int limit) {
-        // False sorts before true.
+        Comparator<Boolean> trueFirst = Comparator.reverseOrder();
+        Comparator<Integer> latestFirst = Comparator.reverseOrder();
         Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing(
-                        (ObjectTimeline timeline) -> !focus.isAbout(timeline.symbols()))
-                .thenComparing(timeline -> !timeline.sidesEverDiffer())
-                .thenComparing(timeline -> !timeline.kind().isSummary())
-                .thenComparingInt(timeline -> -timeline.lastChangedAt());
+                        (ObjectTimeline timeline) -> focus.isAbout(timeline.symbols()), trueFirst)
+                .thenComparing(ObjectTimeline::sidesEverDiffer, trueFirst)
+                .thenComparing(timeline -> timeline.kind().isSummary(), trueFirst)
+                .thenComparing(ObjectTimeline::lastChangedAt, latestFirst);
         Set<ObjectTimeline> kept =
                 timelines.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
         return timelines.stream().filter(kept::contains).toList();
@@ -165,10 +166,11 @@ public final class ObjectTimelines {
         /** Describes the specification's state and the implementation's, and pairs up their attributes. */
         static Descriptions ofBothSides(StepSnapshot snapshot, Function<Side, Map<Key, List<String>>> describer) {
             Map<Key, List<String>> spec = describer.apply(snapshot.spec());
-            // There is nothing to compare if the implementation's state could not be read (null), or if it is the same.
+            // If the implementation's state could not be read (null), no differences are shown. If it is the same
+            // object as the specification's, there are none.
             Side implSide = snapshot.impl();
-            Map<Key, List<String>> impl =
-                    implSide == null || implSide == snapshot.spec() ? spec : describer.apply(implSide);
+            boolean mayDiffer = implSide != snapshot.spec();
+            Map<Key, List<String>> impl = (implSide != null && mayDiffer) ? describer.apply(implSide) : spec;
             Descriptions descriptions = new Descriptions();
             spec.forEach((object, texts) -> descriptions.addCompared(object, texts, impl.getOrDefault(object, texts)));
             return descriptions;
@@ -209,7 +211,8 @@ public final class ObjectTimelines {
             for (Map.Entry<Key, List<Attribute>> entry : afterStep.byObject.entrySet()) {
                 Key object = entry.getKey();
                 List<Attribute> after = entry.getValue();
-                List<Attribute> before = latest.put(object, after);
+                List<Attribute> before = latest.get(object);
+                latest.put(object, after);
                 if (before != null && !before.equals(after)) {
                     changesByObject
                             .computeIfAbsent(object, key -> new ArrayList<>())

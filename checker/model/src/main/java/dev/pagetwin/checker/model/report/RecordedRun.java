@@ -30,8 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param snapshots the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps that the report shows, and the pages, addresses and slots that the failure is about
- * @param calls the calls of the design's methods, by step number, counted from 1. A step has no entry if it made no
- *     calls, or if the report shows neither the step nor its state
+ * @param calls the calls of the design's methods, by step number, counted from 1. Calls are recorded for the steps in
+ *     the focus and for the steps between the snapshots. A step that made no calls has no entry
  * @param progressCheckSteps after the last step, the <em>progress check</em> takes further steps, to see whether every
  *     system call can finish and all memory can be freed. If a user's design fails that check, these are its steps;
  *     otherwise the list is empty
@@ -107,61 +107,68 @@ public record RecordedRun(
     }
 
     /**
-     * Runs the steps up to the first failure, and keeps the states from the end of step {@code firstRecordedStep} on.
-     *
-     * @param traced runs each step on the specification and the design, and records the design's calls
+     * Runs the steps up to the first failure. The snapshots start with the state after step {@code firstRecordedStep}.
      */
-    private static RecordedRun replay(TracedTwin traced, List<Op> ops, ReportFocus focus, int firstRecordedStep) {
+    private static RecordedRun replay(TracedTwin tracedTwin, List<Op> ops, ReportFocus focus, int firstRecordedStep) {
         List<StepSnapshot> snapshots = new ArrayList<>();
         Map<Integer, TracedStep> calls = new HashMap<>();
-        int stepsTaken = 0;
-        while (stepsTaken < ops.size() && traced.divergence() == null) {
-            boolean keepsState = stepsTaken >= firstRecordedStep;
-            if (keepsState) {
-                snapshots.add(captureSnapshot(traced, stepsTaken));
-            }
-            int number = stepsTaken + 1;
-            boolean isShown = keepsState || focus.steps().contains(number);
-            CallTracer.Level detail = detailToRecord(isShown, /* isLastStep= */ number == ops.size());
-            TracedStep stepCalls = traced.stepAndCheck(ops.get(number - 1), /* stepsInRun= */ ops.size(), detail);
-            if (!stepCalls.equals(TracedStep.EMPTY)) {
-                calls.put(number, stepCalls);
-            }
-            stepsTaken++;
+        // The number of the latest step; 0 is boot.
+        int step = 0;
+        if (firstRecordedStep == 0) {
+            snapshots.add(captureSnapshot(tracedTwin, step));
         }
-        snapshots.add(captureSnapshot(traced, stepsTaken));
-        return new RecordedRun(List.copyOf(snapshots), traced.divergence(), focus, calls, traced.repeatProgressCheck());
+        for (Op op : ops) {
+            if (tracedTwin.divergence() != null) {
+                break;
+            }
+            step++;
+            boolean isShown = step > firstRecordedStep || focus.steps().contains(step);
+            CallTracer.Level detail = detailToRecord(isShown, /* isLastStep= */ step == ops.size());
+            TracedStep stepCalls = tracedTwin.stepAndCheck(op, /* stepsInRun= */ ops.size(), detail);
+            if (!stepCalls.equals(TracedStep.EMPTY)) {
+                calls.put(step, stepCalls);
+            }
+            if (step >= firstRecordedStep) {
+                snapshots.add(captureSnapshot(tracedTwin, step));
+            }
+        }
+        if (snapshots.isEmpty()) {
+            // The replay has failed before the first step to record. Keep the state in which it has failed.
+            snapshots.add(captureSnapshot(tracedTwin, step));
+        }
+        return new RecordedRun(
+                List.copyOf(snapshots), tracedTwin.divergence(), focus, calls, tracedTwin.repeatProgressCheck());
     }
 
     private static CallTracer.Level detailToRecord(boolean isShown, boolean isLastStep) {
         if (isLastStep) {
-            // The details, and also the calls by which the checker inspects the design after the step.
+            // The queries are the calls by which the checker inspects the design after the step.
             return CallTracer.Level.QUERIES;
         }
         return isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
     }
 
     /** Copies the current states. A failed implementation may throw when it is read; that part then stays empty. */
-    private static StepSnapshot captureSnapshot(TracedTwin traced, int step) {
-        Twin twin = traced.twin();
+    private static StepSnapshot captureSnapshot(TracedTwin tracedTwin, int step) {
+        Twin twin = tracedTwin.twin();
         Machine specMachine = twin.machine();
         Side spec = new Side(specMachine, Accounting.of(specMachine));
-        Side impl = traced.getOrNullIfThrown(
+        Side impl = tracedTwin.getOrNullIfThrown(
                 () -> new Side(twin.implMachine(), twin.implementation().readAccounting(specMachine)));
         if (impl != null && spec.equals(impl)) {
             // This saves much memory, because successive states of the specification share their unchanged parts.
             impl = spec;
         }
-        ImplOnlyState implOnly = captureImplOnlyState(traced, specMachine);
+        ImplOnlyState implOnly = captureImplOnlyState(tracedTwin, specMachine);
         return new StepSnapshot(
                 step, spec, impl, implOnly, twin.implementation().events());
     }
 
-    private static ImplOnlyState captureImplOnlyState(TracedTwin traced, Machine specMachine) {
-        Implementation implementation = traced.twin().implementation();
+    private static ImplOnlyState captureImplOnlyState(TracedTwin tracedTwin, Machine specMachine) {
+        Implementation implementation = tracedTwin.twin().implementation();
         List<String> savedTags =
-                traced.getOrNullIfThrown(() -> savedTags(implementation.hiddenState(), specMachine.bounds()));
-        Map<String, Long> rawPtes = traced.getOrNullIfThrown(() -> implementation.rawPtesByAddress(specMachine));
+                tracedTwin.getOrNullIfThrown(() -> savedTags(implementation.hiddenState(), specMachine.bounds()));
+        Map<String, Long> rawPtes = tracedTwin.getOrNullIfThrown(() -> implementation.rawPtesByAddress(specMachine));
         return new ImplOnlyState(savedTags == null ? List.of() : savedTags, rawPtes == null ? Map.of() : rawPtes);
     }
 

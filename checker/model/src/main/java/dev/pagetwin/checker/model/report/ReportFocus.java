@@ -58,9 +58,11 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
 
     /** All steps of a run. */
     static ReportFocus ofAllSteps(int steps) {
-        return new ReportFocus(
-                /* suspectSymbols= */ List.of(),
-                IntStream.rangeClosed(1, steps).boxed().toList());
+        return new ReportFocus(/* suspectSymbols= */ List.of(), numbersUpTo(steps));
+    }
+
+    private static List<Integer> numbersUpTo(int lastStep) {
+        return IntStream.rangeClosed(1, lastStep).boxed().toList();
     }
 
     /**
@@ -74,42 +76,58 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
      * @param ops the steps of the run
      */
     static ReportFocus ofFailure(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
-        Set<String> suspects = new LinkedHashSet<>();
-        for (Difference difference : failure.differences()) {
-            suspects.addAll(difference.symbols());
-            suspects.addAll(guessSymbolsOfLeak(difference.impl(), bounds));
-        }
+        Set<String> suspects = symbolsInDifferences(failure, bounds);
         if (ops.size() <= SHORT_RUN) {
-            return new ReportFocus(
-                    suspects.stream().limit(MAX_SUSPECTS).toList(),
-                    ofAllSteps(ops.size()).steps());
+            return new ReportFocus(firstFew(suspects), numbersUpTo(ops.size()));
         }
         List<Set<String>> symbolsByStep = symbolsByStep(bounds, design, ops);
-        suspects.addAll(symbolsByStep.get(ops.size() - 1));
-        List<String> shownSuspects = suspects.stream().limit(MAX_SUSPECTS).toList();
+        Set<String> symbolsOfLastStep = symbolsByStep.get(ops.size() - 1);
+        suspects.addAll(symbolsOfLastStep);
+        List<String> shownSuspects = firstFew(suspects);
+        return new ReportFocus(shownSuspects, selectStepsOfLongRun(shownSuspects, symbolsByStep));
+    }
+
+    private static List<String> firstFew(Set<String> suspects) {
+        return suspects.stream().limit(MAX_SUSPECTS).toList();
+    }
+
+    /** The symbols of the objects in which specification and implementation differ. */
+    private static Set<String> symbolsInDifferences(Divergence failure, Bounds bounds) {
+        Set<String> symbols = new LinkedHashSet<>();
+        for (Difference difference : failure.differences()) {
+            symbols.addAll(difference.symbols());
+            String implValue = difference.impl();
+            symbols.addAll(guessSymbolsFromKeys(implValue, bounds));
+        }
+        return symbols;
+    }
+
+    /**
+     * Guesses a symbol for each numeric key in a value. This is meant for leaks, which a design describes in terms of
+     * its own data structures, for example as {@code saved[37]}. Most designs store tags by swap slot, so the guess is
+     * {@code s37}. For a design that saves tags at unmap, and so stores them by address, the guess is {@code v37}.
+     */
+    private static List<String> guessSymbolsFromKeys(String value, Bounds bounds) {
+        String prefix = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
+        return NUMBER_IN_KEY
+                .matcher(value)
+                .results()
+                .map(key -> prefix + key.group())
+                .toList();
+    }
+
+    /** The numbers of the last few steps of the run, and of the last few steps that touch each suspect, in order. */
+    private static List<Integer> selectStepsOfLongRun(List<String> suspects, List<Set<String>> symbolsByStep) {
+        int lastStep = symbolsByStep.size();
         Set<Integer> steps = new TreeSet<>();
-        stepsBackwardsFrom(ops.size()).limit(LAST_STEPS).forEach(steps::add);
-        for (String suspect : shownSuspects) {
-            stepsBackwardsFrom(ops.size())
+        stepsBackwardsFrom(lastStep).limit(LAST_STEPS).forEach(steps::add);
+        for (String suspect : suspects) {
+            stepsBackwardsFrom(lastStep)
                     .filter(step -> symbolsByStep.get(step - 1).contains(suspect))
                     .limit(STEPS_PER_SUSPECT)
                     .forEach(steps::add);
         }
-        return new ReportFocus(shownSuspects, List.copyOf(steps));
-    }
-
-    /**
-     * Guesses which objects a leak is about. A design describes leaked tags in terms of its own data structures, for
-     * example as {@code saved[37]}. Most designs store tags by swap slot, so the guess is {@code s37}. A design that
-     * saves tags at unmap stores them by address, so for that design the guess is {@code v37}.
-     */
-    private static List<String> guessSymbolsOfLeak(String description, Bounds bounds) {
-        String prefix = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
-        return NUMBER_IN_KEY
-                .matcher(description)
-                .results()
-                .map(key -> prefix + key.group())
-                .toList();
+        return List.copyOf(steps);
     }
 
     private static IntStream stepsBackwardsFrom(int lastStep) {
@@ -118,26 +136,35 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
 
     /**
      * The symbols of the objects that each step touches. A step's arguments do not name them all: for example,
-     * {@code reclaim.writeback} names a page but not its slot. So if a user wrote the design, the run is replayed to
-     * find more. The replay records the arguments of each <em>hook</em> (a method of the design that the kernel calls)
-     * and of each <em>service</em> (a kernel function that a hook calls).
+     * {@code reclaim.writeback} names a page but not its slot. So if the design's calls can be traced, as those of a
+     * user's design can, the run is replayed to find more symbols in the arguments of these calls.
      */
     private static List<Set<String>> symbolsByStep(Bounds bounds, Design design, List<Op> ops) {
-        boolean canRecordCalls = design.probe().tracesCalls();
-        TracedTwin replay = canRecordCalls ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
+        boolean canTraceCalls = design.probe().tracesCalls();
+        if (!canTraceCalls) {
+            return ops.stream().map(ReportFocus::symbolsOf).toList();
+        }
+        TracedTwin replay = new TracedTwin(bounds, design, Compare.RESULTS);
         List<Set<String>> symbolsByStep = new ArrayList<>();
         for (Op op : ops) {
             Set<String> symbols = symbolsOf(op);
-            TracedStep calls =
-                    replay == null ? TracedStep.EMPTY : replay.stepImplementationOnly(op, CallTracer.Level.CALLS);
-            for (TracedCall hook : calls.hooks()) {
-                symbols.addAll(hook.operands().symbols());
-                hook.services()
-                        .forEach(service -> symbols.addAll(service.operands().symbols()));
-            }
+            symbols.addAll(symbolsInCalls(replay.stepImplementationOnly(op, CallTracer.Level.CALLS)));
             symbolsByStep.add(symbols);
         }
         return symbolsByStep;
+    }
+
+    /**
+     * The symbols among the arguments of each <em>hook</em> (a method of the design that the kernel calls) and of each
+     * <em>service</em> (a kernel function that a hook calls).
+     */
+    private static List<String> symbolsInCalls(TracedStep calls) {
+        List<String> symbols = new ArrayList<>();
+        for (TracedCall hook : calls.hooks()) {
+            symbols.addAll(hook.operands().symbols());
+            hook.services().forEach(service -> symbols.addAll(service.operands().symbols()));
+        }
+        return symbols;
     }
 
     /** The symbols of the pages, addresses and slots among the arguments of a step. */

@@ -35,7 +35,7 @@ public final class ScopeSummary {
 
     private static final int HEADING_WIDTH = 12;
 
-    /** The headings, in order. If there are too many lines, the items of the later headings are left out first. */
+    /** The headings, in order. Room goes to the items in this order. An item that no longer fits is skipped. */
     public enum Heading {
         TESTED("tested"),
         SELF_TEST("self-test"),

@@ -60,7 +60,7 @@ public final class StepsText {
      *
      * <ol>
      *   <li>the steps up to the failure. In a long run, {@link ReportFocus} selects only the relevant steps;
-     *   <li>any further steps that the program needs to see the failure;
+     *   <li>any further steps after which the harm shows, such as a load that reads the lost tag;
      *   <li>if a user's implementation gets stuck or leaks, the further steps that show this;
      *   <li>a legend, and a note if steps are left out.
      * </ol>
@@ -122,6 +122,7 @@ public final class StepsText {
         int first = steps.firstOfCall(number);
         boolean followsStepOfSameCall = previous != 0 && steps.firstOfCall(previous) == first;
         if (steps.continuesCall(number) && !followsStepOfSameCall) {
+            // The path is the operation's name up to the dot, such as "reclaim" in "reclaim.unmap".
             String callName = Ops.kindOf(steps.get(first).op()).path();
             lines.add(indent + callName + ", from step " + first + ", goes on:");
         }
@@ -129,11 +130,17 @@ public final class StepsText {
 
     /** Adds a step and its meaning. The meaning starts beside the step's last line if there is room, else below it. */
     private void addStep(int number, int meaningColumn) {
-        lines.addAll(Wrap.words(steps.margin(number), steps.text(number)));
-        int last = lines.size() - 1;
-        boolean fitsBeside = lines.get(last).length() + MIN_SPACES <= meaningColumn;
-        String leftOfMeaning = fitsBeside ? lines.remove(last) : "";
-        lines.addAll(Wrap.words(CexText.pad(leftOfMeaning, meaningColumn), steps.meaning(number)));
+        List<String> stepLines = Wrap.words(steps.margin(number), steps.text(number));
+        int last = stepLines.size() - 1;
+        String lastLine = stepLines.get(last);
+        lines.addAll(stepLines.subList(0, last));
+        boolean fitsBeside = lastLine.length() + MIN_SPACES <= meaningColumn;
+        if (fitsBeside) {
+            lines.addAll(Wrap.words(CexText.pad(lastLine, meaningColumn), steps.meaning(number)));
+        } else {
+            lines.add(lastLine);
+            lines.addAll(Wrap.words(CexText.pad("", meaningColumn), steps.meaning(number)));
+        }
     }
 
     private void addHooks(TracedStep traced, boolean isFailingStep) {

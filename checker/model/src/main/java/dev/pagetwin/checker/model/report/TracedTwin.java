@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Stall;
@@ -29,15 +30,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Replays steps for a failure's report, and records what happens within each step. A {@link Twin} runs the
  * specification side by side with the implementation under test, which is called the <em>design</em>.
  *
- * <p>If a user wrote the design, a {@link CallTracer} records each call of its <em>hooks</em>, the methods that the
- * kernel calls. For any other design, a {@link HardwareUpdateLog} records only the hardware's updates of PTEs. Either
- * way, the record of a step is a {@link TracedStep}.
+ * <p>What is recorded depends on the design: see {@link HookCallLog} and {@link HardwareUpdateLog}.
  */
 final class TracedTwin {
-    /** Null if the design's calls cannot be traced. Then {@link #hardwareUpdates} is used instead. */
-    private final @Nullable CallTracer tracer;
-
-    private final HardwareUpdateLog hardwareUpdates = new HardwareUpdateLog();
+    private final StepLog log;
 
     private final Twin twin;
 
@@ -48,18 +44,15 @@ final class TracedTwin {
     private final Geometry geometry;
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
-        tracer = design.probe().newTracer(bounds);
+        // Only a design that a user wrote has a tracer.
+        CallTracer tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
         twin = new Twin(bounds, kernel, compare, RunObserver.NONE);
         checkedRun = new LiveRun(twin);
-        if (tracer != null) {
-            twin.implementation().setStepListener(tracer);
-            // With each call, the tracer notes how many hardware events, such as TLB flushes, the step has had so far.
-            tracer.countEventsBy(twin.implementation()::eventCount);
-        } else {
-            twin.implementation().setStepListener(hardwareUpdates);
-        }
+        log = tracer == null
+                ? HardwareUpdateLog.attachTo(twin.implementation())
+                : HookCallLog.attachTo(twin.implementation(), tracer);
     }
 
     Twin twin() {
@@ -79,12 +72,13 @@ final class TracedTwin {
      * @param level how much detail to record
      */
     TracedStep stepAndCheck(Op op, int stepsInRun, CallTracer.Level level) {
-        startRecording(level);
+        log.start(level);
         checkedRun.preparedForReplay(stepsInRun).take(op);
-        TracedStep recorded = stopRecording(level);
+        TracedStep recorded = log.stop();
         if (hasFailedProgressCheck()) {
-            // The queries are the calls with which the checker reads the design's state after the step. Here they
-            // include reads of the later states that the progress check has visited, and would mislead.
+            // A record also lists queries: the calls with which the checker reads the design's state after the step.
+            // The progress check has taken further steps and read those states too. A reader would take its queries
+            // for this step's, so drop them all.
             return new TracedStep(recorded.hooks(), /* queries= */ List.of());
         }
         return recorded;
@@ -95,9 +89,9 @@ final class TracedTwin {
      * because the run is already known to fail.
      */
     TracedStep stepImplementationOnly(Op op, CallTracer.Level level) {
-        startRecording(level);
+        log.start(level);
         getOrNullIfThrown(() -> twin.implementation().run(op));
-        return stopRecording(level);
+        return log.stop();
     }
 
     /**
@@ -111,12 +105,15 @@ final class TracedTwin {
 
     /**
      * Runs the steps of a failed progress check again, and records their hook calls. These steps show how a user's
-     * design gets stuck or leaks. Returns an empty list if that check has not failed, or if there is no tracer.
+     * design gets stuck or leaks. Returns an empty list if that check has not failed, or if hooks are not recorded.
      */
     List<RecordedRun.ProgressCheckStep> repeatProgressCheck() {
-        if (tracer == null || !hasFailedProgressCheck()) {
+        boolean recordsHooks = log instanceof HookCallLog;
+        if (!recordsHooks || !hasFailedProgressCheck()) {
             return List.of();
         }
+        // A Divergence does not keep the check's steps, so search for them again. A design that behaves as it did the
+        // first time gives the same stall.
         Stall stall = twin.implementation().findStall();
         if (stall == null) {
             return List.of();
@@ -126,21 +123,6 @@ final class TracedTwin {
                 .toList();
     }
 
-    private void startRecording(CallTracer.Level level) {
-        if (tracer != null) {
-            tracer.start(level);
-        } else {
-            hardwareUpdates.clear();
-        }
-    }
-
-    private TracedStep stopRecording(CallTracer.Level level) {
-        if (tracer != null) {
-            return tracer.stop();
-        }
-        return level == CallTracer.Level.NOTHING ? TracedStep.EMPTY : hardwareUpdates.toTracedStep();
-    }
-
     /** Runs code that calls the design. Returns null if it throws, so that the failure's report can still be made. */
     <T extends Object> @Nullable T getOrNullIfThrown(Supplier<T> code) {
         // If the design loops for ever, the hang detector makes it throw. The limit depends on the machine's size.
@@ -148,27 +130,71 @@ final class TracedTwin {
         try {
             return code.get();
         } catch (Throwable e) {
-            // Called only for its effects: it resets the hang detector, and rethrows what is not the design's fault.
-            CaughtExceptions.findRealFailure(e);
+            rethrowUnlessDesignIsAtFault(e);
             return null;
         }
     }
 
-    /** Notes each time that hardware makes a PTE young or dirty. A report lists these updates like hook calls. */
-    private static final class HardwareUpdateLog implements StepListener {
+    /** Resets the hang detector, and rethrows if the cause is a limit of pagetwin or a full heap. */
+    private static void rethrowUnlessDesignIsAtFault(Throwable e) {
+        CaughtExceptions.findRealFailure(e);
+    }
+
+    /** Records what happens within one step. */
+    private interface StepLog {
+        void start(CallTracer.Level level);
+
+        TracedStep stop();
+    }
+
+    /** For a user's design: notes each call of its <em>hooks</em>, the methods that the kernel calls. */
+    private record HookCallLog(CallTracer tracer) implements StepLog {
+        static HookCallLog attachTo(Implementation implementation, CallTracer tracer) {
+            implementation.setStepListener(tracer);
+            // With each call, the tracer notes how many hardware events, such as TLB flushes, the step has had so far.
+            tracer.countEventsBy(implementation::eventCount);
+            return new HookCallLog(tracer);
+        }
+
+        @Override
+        public void start(CallTracer.Level level) {
+            tracer.start(level);
+        }
+
+        @Override
+        public TracedStep stop() {
+            return tracer.stop();
+        }
+    }
+
+    /**
+     * For any other design: notes each time that hardware makes a PTE young or dirty. A report lists these updates like
+     * hook calls.
+     */
+    private static final class HardwareUpdateLog implements StepLog, StepListener {
         private final List<TracedCall> updates = new ArrayList<>();
+        private boolean isStepWanted;
+
+        static HardwareUpdateLog attachTo(Implementation implementation) {
+            HardwareUpdateLog log = new HardwareUpdateLog();
+            implementation.setStepListener(log);
+            return log;
+        }
+
+        @Override
+        public void start(CallTracer.Level level) {
+            updates.clear();
+            isStepWanted = level != CallTracer.Level.NOTHING;
+        }
 
         @Override
         public void hardwareMarks(MmId mm, Va va, boolean dirty) {
             updates.add(TracedCall.ofHardwareUpdate(mm, va, dirty));
         }
 
-        void clear() {
-            updates.clear();
-        }
-
-        TracedStep toTracedStep() {
-            return new TracedStep(List.copyOf(updates), /* queries= */ List.of());
+        @Override
+        public TracedStep stop() {
+            return isStepWanted ? new TracedStep(List.copyOf(updates), /* queries= */ List.of()) : TracedStep.EMPTY;
         }
     }
 }

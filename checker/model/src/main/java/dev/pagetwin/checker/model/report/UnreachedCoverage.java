@@ -23,12 +23,12 @@ import java.util.stream.Collectors;
  * <p>A search should run each <em>operation</em> (a kind of step, such as fork). It should also meet the precondition
  * of each <em>property</em> (a rule of the form "if precondition, then ..."), since otherwise the rule was not tested.
  *
- * <p>Less is required if the user has chosen a <em>design</em>, which is another implementation than pagetwin's own
- * reference implementation. A correct design may make some operations impossible.
+ * <p>A search tests either pagetwin's own reference implementation, or another implementation that the user has chosen,
+ * called a <em>design</em>. Less is required of a design, since a correct design may make some operations impossible.
  *
  * @param presets the <em>presets</em> that were searched. A preset is a machine size with a set of enabled operations
  * @param coverage how often each operation has run, and how often each precondition has held
- * @param checksChosenDesign whether the search tests such a design
+ * @param checksChosenDesign true if the search tests a design, false if it tests the reference implementation
  */
 public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, boolean checksChosenDesign) {
     /** A cache for {@link #operationsOf}, which a running search calls often. */
@@ -49,34 +49,24 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
     }
 
     /**
-     * A design must reach the operations of {@link #presetsToCover}, with a few exceptions. For example, KSM does not
-     * merge tagged pages, so it never merges under a design that tags every page.
+     * A design must reach each operation that the small presets enable. Only the small presets count, since only they
+     * are known to reach all their operations. A search without small presets is judged by the presets that it has.
      */
     private List<String> missingForChosenDesign() {
         List<String> neverRun = operationsNeverRun();
-        Set<String> enabled = enabledOperations(presetsToCover());
+        List<PresetRow> smallPresets =
+                presets.stream().filter(UnreachedCoverage::isSmall).toList();
+        Set<String> enabled = enabledOperations(smallPresets.isEmpty() ? presets : smallPresets);
+        // A few operations are optional. For example, KSM never merges under a design that tags every page.
         return neverRun.stream()
                 .filter(operation -> enabled.contains(operation) && !Refinement.mayNeverRun(operation))
                 .toList();
     }
 
-    /**
-     * The searched presets that are known to reach all their operations, or if there are none, all searched presets.
-     */
-    private List<PresetRow> presetsToCover() {
-        List<PresetRow> reliable = presets.stream()
-                .filter(row -> isKnownToReachAllItsOperations(row.preset()))
-                .toList();
-        return reliable.isEmpty() ? presets : reliable;
-    }
-
-    private static boolean isKnownToReachAllItsOperations(String preset) {
-        return preset.startsWith("tiny-") || isCombinationOfFeatures(preset);
-    }
-
-    /** Whether the preset's name is a list of features, such as {@code swap+fork}. */
-    private static boolean isCombinationOfFeatures(String preset) {
-        return !Features.in(preset).isEmpty();
+    /** Whether this is a hand-written tiny preset, or one generated from features, such as {@code swap+fork}. */
+    private static boolean isSmall(PresetRow row) {
+        String name = row.preset();
+        return name.startsWith("tiny-") || !Features.in(name).isEmpty();
     }
 
     /**
@@ -89,7 +79,6 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
         }
         List<String> unacceptable = missingForChosenDesign();
         return operationsNeverRun().stream()
-                .filter(operation -> coverage.operations().containsKey(operation))
                 .filter(operation -> !unacceptable.contains(operation))
                 .toList();
     }

@@ -36,13 +36,13 @@ final class ArrowSearch {
      * A state that waits to be expanded.
      *
      * @param machine the specification's state
-     * @param implementation the implementation's state; null without contpte
+     * @param kernelSnapshot the implementation's state; null without contpte
      * @param steps the steps from boot to this state
      */
     private record Node(
             Machine machine,
             Projection projection,
-            @Nullable Snapshot implementation,
+            @Nullable Snapshot kernelSnapshot,
             List<Op> steps) {}
 
     /**
@@ -56,7 +56,7 @@ final class ArrowSearch {
     private final Preset preset;
 
     /** Every step that the preset allows: each operation with each combination of arguments. */
-    private final List<Op> operations;
+    private final List<Op> possibleSteps;
 
     /** The implementation's state. Before each step, it is restored from the snapshot in a {@link Node}. */
     private final Kernel kernel;
@@ -71,7 +71,7 @@ final class ArrowSearch {
     private ArrowSearch(Preset preset) {
         this.preset = preset;
         // Leave out stg, which stores a tag. No diagram shows the value of a tag, so it would only multiply the states.
-        this.operations = preset.alphabet().stream()
+        this.possibleSteps = preset.alphabet().stream()
                 .flatMap(List::stream)
                 .filter(op -> !(op instanceof Stg))
                 .toList();
@@ -94,7 +94,7 @@ final class ArrowSearch {
 
     /** Takes each step that the state allows. */
     private void expand(Node node) {
-        for (Op op : operations) {
+        for (Op op : possibleSteps) {
             boolean isEnabled = op.guard(node.machine()) == null;
             if (isEnabled) {
                 take(node, op);
@@ -111,7 +111,7 @@ final class ArrowSearch {
         if (changesNothing) {
             return;
         }
-        Snapshot snapshot = node.implementation();
+        Snapshot snapshot = node.kernelSnapshot();
         if (snapshot != null) {
             kernel.restore(snapshot);
             implementation.run(op);
@@ -127,7 +127,10 @@ final class ArrowSearch {
         }
     }
 
-    /** Queues a state if it is new, and returns its projection. */
+    /**
+     * Queues a state if it is new, and returns its projection. With contpte, {@link #kernel} must be in the state after
+     * the same steps, since the implementation's half of the state is read from there.
+     */
     private Projection enqueueIfNew(Machine m, List<Op> steps) {
         boolean contpte = preset.bounds().cont() > 0;
         Projection projection = contpte ? Projection.of(m, implementation.rawPtesByAddress(m)) : Projection.of(m);

@@ -49,6 +49,7 @@ public final class ArrowTraces {
         ArrowTraces found = new ArrowTraces();
         List<Preset> presets = Presets.exhaustible();
         for (int i = 0; i < presets.size(); i++) {
+            // There is no count of steps to report here, only the label.
             progress.at("preset " + (i + 1) + " of " + presets.size(), /* steps= */ 0, /* max= */ 0);
             ArrowSearch.run(presets.get(i), states).forEach(found::add);
         }
@@ -62,18 +63,31 @@ public final class ArrowTraces {
      */
     public static ArrowTraces readRecorded() {
         ArrowTraces recorded = new ArrowTraces();
-        Map<String, Preset> presets = new HashMap<>();
-        // For each preset's name, a map from the text of a step to the parsed step.
-        Map<String, Map<String, Op>> stepsByPreset = new HashMap<>();
+        Map<String, StepParser> parserByPreset = new HashMap<>();
         for (String line :
                 Resource.text(ArrowTraces.class, FILE).lines().skip(1).toList()) {
             String[] fields = line.split("\t");
             Arrow arrow = Arrow.parse(fields[0]);
-            Preset preset = presets.computeIfAbsent(fields[1], Presets::get);
-            Map<String, Op> stepsByText =
-                    stepsByPreset.computeIfAbsent(preset.name(), unused -> allowedStepsByText(preset));
+            StepParser parser = parserByPreset.computeIfAbsent(fields[1], name -> new StepParser(Presets.get(name)));
+            recorded.add(new ArrowTrace(arrow, parser.preset, parser.parse(fields[2])));
+        }
+        return recorded;
+    }
+
+    /** Parses the steps of one preset, by looking up their text among all steps that the preset allows. */
+    private static final class StepParser {
+        final Preset preset;
+        private final Map<String, Op> stepsByText;
+
+        StepParser(Preset preset) {
+            this.preset = preset;
+            this.stepsByText =
+                    preset.alphabet().stream().flatMap(List::stream).collect(Collectors.toMap(OpText::of, op -> op));
+        }
+
+        List<Op> parse(String stepsText) {
             List<Op> steps = new ArrayList<>();
-            for (String text : fields[2].split("; ")) {
+            for (String text : stepsText.split("; ")) {
                 Op op = stepsByText.get(text);
                 if (op == null) {
                     throw new IllegalStateException(
@@ -81,14 +95,8 @@ public final class ArrowTraces {
                 }
                 steps.add(op);
             }
-            recorded.add(new ArrowTrace(arrow, preset, steps));
+            return steps;
         }
-        return recorded;
-    }
-
-    /** Every step that the preset allows (its alphabet), keyed by the step's text. */
-    private static Map<String, Op> allowedStepsByText(Preset preset) {
-        return preset.alphabet().stream().flatMap(List::stream).collect(Collectors.toMap(OpText::of, op -> op));
     }
 
     /** Keeps a trace unless a better one is known for its arrow and operation. */

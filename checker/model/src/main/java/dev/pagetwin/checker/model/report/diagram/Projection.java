@@ -64,10 +64,10 @@ public final class Projection {
      */
     public static Projection of(Machine m, Map<String, Long> rawPtes) {
         Projection projection = of(m);
-        int blockPtes = m.bounds().cont();
+        int ptesPerBlock = m.bounds().cont();
         for (MmId mm : m.bounds().mmIds()) {
-            for (int first = 0; first + blockPtes <= m.bounds().vas(); first += blockPtes) {
-                List<Va> block = m.bounds().vaIds().subList(first, first + blockPtes);
+            for (int first = 0; first + ptesPerBlock <= m.bounds().vas(); first += ptesPerBlock) {
+                List<Va> block = m.bounds().vaIds().subList(first, first + ptesPerBlock);
                 projection.states.add(contpteState(m, mm, block, rawPtes));
             }
         }
@@ -237,14 +237,17 @@ public final class Projection {
 
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
     public static boolean hasMixedContBits(RecordedRun.StepSnapshot snapshot, MmId mm, Va va) {
-        int blockPtes = snapshot.spec().machine().bounds().cont();
-        // The size of a block is a power of two, so this rounds down to the start of the block: 21 & -16 is 16.
-        int first = va.index() & -blockPtes;
+        int ptesPerBlock = snapshot.spec().machine().bounds().cont();
+        if (ptesPerBlock == 0) {
+            // The machine has no contpte.
+            return false;
+        }
+        int first = va.index() - va.index() % ptesPerBlock;
         Map<String, Long> rawPtes = snapshot.implOnly().rawPtes();
-        long ptesWithCont = IntStream.range(first, first + blockPtes)
+        long ptesWithCont = IntStream.range(first, first + ptesPerBlock)
                 .filter(vaIndex -> hasContBit(rawPtes, mm, vaIndex))
                 .count();
-        return ptesWithCont > 0 && ptesWithCont < blockPtes;
+        return ptesWithCont > 0 && ptesWithCont < ptesPerBlock;
     }
 
     private static boolean hasContBit(Map<String, Long> rawPtes, MmId mm, int vaIndex) {

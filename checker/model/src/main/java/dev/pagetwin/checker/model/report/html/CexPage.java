@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * calls. The page has the verdict and the list of steps. For the step that the reader selects, the page shows the hook
  * calls, the state before and after, and the design's source code.
  *
- * <p>This class collects the values for the Mustache template {@code cex}, with {@link CexPageSteps} for the list of
- * steps. Only the state is not laid out by the template: the script {@code cex.js} draws it, from the JSON of
- * {@link StateData}.
+ * <p>The Mustache template {@code cex} lays out most of the page. This class collects its values, with
+ * {@link CexPageSteps} for the list of steps. The table of the state is drawn in the browser by the script
+ * {@code cex.js}, from the JSON of {@link StateData}.
  */
 public final class CexPage {
     /**
@@ -54,7 +54,7 @@ public final class CexPage {
     private final List<List<Piece>> advice = new ArrayList<>();
 
     /** The template's values, by name. */
-    private final Map<String, Object> model = new HashMap<>();
+    private final Map<String, Object> values = new HashMap<>();
 
     private CexPage(RecordedRun recording, @Nullable Design design) {
         this.recording = recording;
@@ -90,11 +90,11 @@ public final class CexPage {
     public static CexPage ofPassing(
             String title, String preset, List<Counterexample.Step> steps, RecordedRun recording, Design design) {
         CexPage page = new CexPage(recording, design);
-        page.model.put("failure", false);
-        page.model.put("title", title);
+        page.values.put("failure", false);
+        page.values.put("title", title);
         // The state after step 0 is the state at boot.
         Bounds bounds = recording.snapshotAfter(0).spec().machine().bounds();
-        page.model.put("about", CexFacts.machineFields(preset, bounds).entrySet());
+        page.values.put("about", CexFacts.machineFields(preset, bounds).entrySet());
         steps.forEach(page.stepList::addPassingStep);
         return page;
     }
@@ -115,19 +115,19 @@ public final class CexPage {
 
     /** Adds the HTML of the controls with which {@code show --serve} lets the reader choose the next step. */
     public CexPage withControls(String controls) {
-        model.put("controls", controls);
+        values.put("controls", controls);
         return this;
     }
 
     /** Renders the page. The result depends only on the run and on the design's source files. */
     public String html() {
-        model.put("steps", stepList.templateValues());
-        model.put("advice", advice);
-        model.put("excerpts", sources.readExcerpts());
+        values.put("steps", stepList.templateValues());
+        values.put("advice", advice);
+        values.put("excerpts", sources.readExcerpts());
         boolean recordsHookCalls = design != null && design.probe().tracesCalls();
-        model.put("hasHooks", recordsHookCalls);
-        model.put("data", Templates.jsonForScript(StateData.of(recording)));
-        return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
+        values.put("hasHooks", recordsHookCalls);
+        values.put("data", Templates.jsonForScript(StateData.of(recording)));
+        return Templates.page(CexPage.class, "cex", values, "cex.js", "cex.css");
     }
 
     /**
@@ -136,31 +136,31 @@ public final class CexPage {
      */
     private void addVerdict(Counterexample cex, String replay) {
         Divergence failure = cex.divergence();
-        model.put("failure", true);
-        model.put("title", FailureSentence.of(cex));
-        model.put("replay", replay);
-        model.put("warning", replayWarning(failure));
+        values.put("failure", true);
+        values.put("title", FailureSentence.of(cex));
+        values.put("replay", replay);
+        values.put("warning", replayWarning(failure));
         Map<String, String> sentenceByRule = CexFacts.statementsOfBrokenProperties(cex);
-        model.put(
+        values.put(
                 "broken",
                 failure.broken().stream()
                         .map(rule -> Map.entry(rule, sentenceByRule.getOrDefault(rule, "")))
                         .toList());
         List<Difference> differences = CexFacts.differencesToList(failure);
-        model.put(
+        values.put(
                 "differences",
                 differences.stream()
                         .limit(DIFFERENCES_SHOWN)
                         .map(Difference::brief)
                         .toList());
         int more = differences.size() - DIFFERENCES_SHOWN;
-        model.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
+        values.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
     }
 
     /** A warning if the states on the page do not show the recorded failure; otherwise empty. */
     private String replayWarning(Divergence recorded) {
         if (design == null) {
-            // In this message, "show" is the command "pagetwin show".
+            // The message asks the user to pass the design to the command "pagetwin show".
             return "Shown as recorded, not replayed: the states are the specification's. "
                     + "Give show the design to see its own.";
         }
@@ -180,11 +180,11 @@ public final class CexPage {
     private void addBackground(Counterexample cex) {
         String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
         // If nobody has given the file a title, its title and description are generated, and only repeat its steps.
-        model.put("subject", cex.isUntitled() ? "" : cex.title());
-        model.put("description", cex.isUntitled() ? "" : description);
-        model.put("why", cex.why());
-        model.put("rationales", CexFacts.explanationsOfBrokenRules(cex).entrySet());
-        model.put("about", CexFacts.footerFields(cex).entrySet());
+        values.put("subject", cex.isUntitled() ? "" : cex.title());
+        values.put("description", cex.isUntitled() ? "" : description);
+        values.put("why", cex.why());
+        values.put("rationales", CexFacts.explanationsOfBrokenRules(cex).entrySet());
+        values.put("about", CexFacts.footerFields(cex).entrySet());
     }
 
     /**

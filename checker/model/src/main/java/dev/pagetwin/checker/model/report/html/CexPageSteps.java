@@ -37,7 +37,7 @@ final class CexPageSteps {
         final Op op;
         final boolean fails;
 
-        /** The hook calls of a long run are recorded only for some steps. */
+        /** False if the step's hook calls are unknown, because a long run records them only for some steps. */
         final boolean areHooksRecorded;
 
         final List<HookRow> hooks;
@@ -78,7 +78,7 @@ final class CexPageSteps {
         }
     }
 
-    /** Adds a step on which the design agrees with the specification. */
+    /** Adds a step that is not marked as failing. It may come before or after the failing step. */
     void addPassingStep(Counterexample.Step step) {
         ListedStep listed = addStepOfRun(step.op(), /* fails= */ false);
         listed.result = resultText(step.result());
@@ -123,7 +123,8 @@ final class CexPageSteps {
     /** Adds the next step, with the hook calls that the recording has for its number. */
     private ListedStep addStepOfRun(Op op, boolean fails) {
         int number = steps.size() + 1;
-        // For a step between two recorded states, the calls are known even without an entry: it has made none.
+        // A step without an entry either made no calls or was not recorded. Between two recorded states, every step
+        // was recorded.
         boolean isBetweenRecordedStates = number > recording.firstRecordedStep() && number <= recording.lastStep();
         boolean areHooksRecorded = isBetweenRecordedStates || recording.calls().containsKey(number);
         TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
