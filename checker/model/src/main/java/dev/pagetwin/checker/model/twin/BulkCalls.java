@@ -40,7 +40,8 @@ final class BulkCalls {
         } else if (step instanceof Bulk.Mprotect call) {
             return bulk.mprotect(call.mm().index(), call.va().index(), call.len(), call.prot(), call.mte());
         } else if (step instanceof Bulk.Mremap call) {
-            return bulk.mremap(call.mm().index(), call.va().index(), call.len(), call.size(), Binding.index(call.to()));
+            int newAddressOrNone = Binding.index(call.to());
+            return bulk.mremap(call.mm().index(), call.va().index(), call.len(), call.size(), newAddressOrNone);
         } else if (step instanceof Bulk.Populate call) {
             return bulk.populate(
                     call.mm().index(),
@@ -95,8 +96,9 @@ final class BulkCalls {
             kernel.restore(earlier);
             kernel.checkCounts(); // throws if the kernel's cached counters are wrong
             requireRestored(kernel.isAt(earlier));
-            // isAt() must also tell different states apart, just as equals() does.
-            requireRestored(kernel.isAt(saved) == saved.equals(earlier));
+            // The kernel is now in the earlier state, so isAt(saved) must be false, unless the two states are equal.
+            boolean areStatesEqual = saved.equals(earlier);
+            requireRestored(kernel.isAt(saved) == areStatesEqual);
         }
         kernel.restore(Snapshot.unpacked(packed, offset, saved.packedWords()));
         requireRestored(kernel.snapshot().equals(saved));

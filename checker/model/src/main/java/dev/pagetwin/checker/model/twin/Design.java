@@ -25,14 +25,14 @@ public interface Design {
     /** The design's name, such as {@code mte}. */
     String name();
 
-    /** Boots a model kernel with this size and swap configuration. */
+    /** Boots a model kernel on a machine with this size and configuration. */
     Kernel boot(Bounds bounds);
 
     // ---- which machines and steps the design is tested with
 
     /**
-     * Adapts a swap configuration to the design, for example to the moment at which the design saves tags. Returns the
-     * closest configuration that the design supports.
+     * Returns the closest configuration of swap and tag handling that the design supports. For example, SPARC's design
+     * changes every profile so that tags are saved when a page is unmapped.
      */
     default Profile profile(Profile profile) {
         return profile;
@@ -64,16 +64,19 @@ public interface Design {
         return false;
     }
 
-    /** Whether the design only stores the tags of swapped-out pages, and uses the reference's core mm code. */
-    default boolean onlyStoresSwapTags() {
+    /**
+     * Whether the design replaces only arch hooks, and uses the reference's core mm code. Such a design rejects exactly
+     * the steps that the reference rejects.
+     */
+    default boolean hasOnlyHooks() {
         return false;
     }
 
     /**
-     * Whether the design replaces only arch hooks, such as those that save and restore tags, and uses the reference's
-     * core mm code. Such a design rejects exactly the steps that the reference rejects.
+     * Narrower than {@link #hasOnlyHooks}: whether the design's hooks only store the tags of swapped-out pages, and
+     * have nothing to do with page tables.
      */
-    default boolean hasOnlyHooks() {
+    default boolean onlyStoresSwapTags() {
         return false;
     }
 
@@ -97,8 +100,8 @@ public interface Design {
     }
 
     /**
-     * Whether the design is known to treat pages alike if their tags lie in the same block of dynamic tag storage.
-     * Symmetry reduction may then renumber such pages among each other.
+     * With dynamic tag storage, one block of RAM holds the tags of several pages, say p0 and p1. Returns whether the
+     * design is known to behave the same if those pages change places. Symmetry reduction may then exchange them.
      */
     default boolean treatsPagesOfBlockAlike() {
         return false;
@@ -170,8 +173,8 @@ public interface Design {
     }
 
     /**
-     * Short phrases for the parts of the design that were not checked. Unlike {@link #untestedParts}, they do not
-     * prevent a PASS, which only lists them as "not tested".
+     * Short phrases for the minor parts of the design that the run has not tested. A PASS lists them as "not tested".
+     * The important parts, which prevent a PASS, are the {@link #untestedParts}.
      */
     default List<String> notTestedRemarks() {
         return List.of();

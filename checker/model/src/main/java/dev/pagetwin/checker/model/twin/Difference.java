@@ -15,7 +15,7 @@ import org.apiguardian.api.API;
  *
  * <p>The two values are text, as in a counterexample file, since a difference may have been read from such a file.
  *
- * @param place the field, such as {@code page p0 / tags}
+ * @param place the field, such as {@code page p0 / tags}; {@link #path} gives it as text
  * @param spec the specification's value
  * @param impl the implementation's value
  */
@@ -54,18 +54,24 @@ public record Difference(StatePath place, String spec, String impl) {
         return symbols;
     }
 
-    /** For a crash, the simple name of the exception's class; empty if the design was stopped for another reason. */
+    /**
+     * For a crash, the simple name of the exception's class. Empty if the implementation's value does not begin with a
+     * class name.
+     */
     public String exceptionType() {
         Matcher type = EXCEPTION_TYPE.matcher(impl);
         return type.lookingAt() ? String.valueOf(type.group(1)) : "";
     }
 
-    /** Whether a read has returned a wrong value other than 0. A tag is printed as a hexadecimal digit. */
+    /** Whether the step has returned a wrong tag or value to the program. A wrong 0 does not count. */
     boolean isWrongNonZeroRead() {
         return isResult() && spec.matches(HEX_NUMBER) && impl.matches(NON_ZERO_HEX_NUMBER);
     }
 
-    /** Whether a page shows data or tags that the program did not store. A wrong 0 does not count. */
+    /**
+     * Whether a page holds data or tags that the program did not store, whether or not a step has read them. A wrong 0
+     * does not count.
+     */
     public boolean showsForeignValue() {
         // brief() may have added a remark such as "in granule 7", which is not part of the value.
         String stored = LongTags.withoutRemark(spec);
@@ -87,17 +93,20 @@ public record Difference(StatePath place, String spec, String impl) {
         return LongTags.brief(this);
     }
 
-    /** Whether the values are long tag strings that agree in some granules, and so may look equal. */
+    /**
+     * Whether the values are long strings of tags that differ only in some granules. A reader could overlook that, so
+     * a report should show the {@link #brief} form.
+     */
     public boolean hidesAmongEqualTags() {
         return LongTags.partlyEqual(this);
     }
 
     /** The difference as a sentence: {@code page p0 should read tag 1, reads 0}. */
     public String words() {
-        return brief().sentence();
+        return brief().wordsWithFullValues();
     }
 
-    private String sentence() {
+    private String wordsWithFullValues() {
         List<StatePath.Part> parts = place.parts();
         // The last part of the path is the field. The parts before it name its owner, such as "page p0".
         String owner = parts.subList(0, parts.size() - 1).stream()

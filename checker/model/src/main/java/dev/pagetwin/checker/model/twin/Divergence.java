@@ -10,6 +10,15 @@ import org.apiguardian.api.API;
 /**
  * The first failure of a run that compares an implementation with the specification.
  *
+ * <p>There are four ways to print it:
+ *
+ * <ul>
+ *   <li>{@link #brief}, a few words: {@code breaks NoStaleTags}
+ *   <li>{@link #words}, a sentence: {@code at step 3: page p0 should read tag 1, reads 0}
+ *   <li>{@link #summary}, one line: the kind of failure, then {@code at step 3: page p0 / tags: spec 1, impl 0}
+ *   <li>{@link #tree}, several lines: the summary and all differences
+ * </ul>
+ *
  * @param failure the kind of failure
  * @param step the failing step, from 1
  * @param differences the fields in which the two sides differ, in a fixed order. If the implementation has thrown, the
@@ -44,9 +53,9 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         // If the design has taken two locks in the wrong order, add a line for each earlier order that conflicts.
         LockRules.Violation violation = LockRules.Violation.findAmongCauses(e);
         if (violation != null) {
+            int orderNumber = 1;
             for (String order : violation.earlierOrders()) {
-                int lineNumber = differences.size();
-                differences.add(Difference.earlierLockOrder(lineNumber, order));
+                differences.add(Difference.earlierLockOrder(orderNumber++, order));
             }
         }
         return new Divergence(FailureClass.CRASH, step, List.copyOf(differences), broken);
@@ -125,6 +134,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             detail = ": " + first.path() + ": spec " + first.spec() + ", impl " + first.impl();
         }
         String breaks = broken.isEmpty() ? "" : " (breaks " + String.join(", ", broken) + ")";
-        return failure.verdict() + " at step " + step + detail + breaks;
+        String kindOfFailure = failure.verdict();
+        return kindOfFailure + " at step " + step + detail + breaks;
     }
 }

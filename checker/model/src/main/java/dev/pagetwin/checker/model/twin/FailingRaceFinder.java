@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.monitor.HardwareEvent;
@@ -82,11 +83,14 @@ public final class FailingRaceFinder {
         PteRace race = atFirstRead;
         Verdict verdict = tryRace(earlier, before, op, race);
         while (verdict == Verdict.PASSED) {
-            // The same race, one read later.
-            race = race.atMoment(/* countsWrites= */ false, race.number() + 1);
+            race = oneReadLater(race);
             verdict = tryRace(earlier, before, op, race);
         }
         return verdict == Verdict.FAILED ? new Raced(op, race) : null;
+    }
+
+    private static PteRace oneReadLater(PteRace race) {
+        return race.atMoment(/* countsWrites= */ false, race.number() + 1);
     }
 
     /** How a step with a race has ended. */
@@ -120,16 +124,19 @@ public final class FailingRaceFinder {
      */
     private static boolean passesQuickChecks(
             Op op, PteRace race, Machine before, QuickChecks.RacedStepResult run, QuickChecks quick) {
-        if (run.appliedMonitors() == QuickChecks.WRONG) {
-            // A rule about hardware events is broken, or the design has thrown.
+        if (run.hasFailed()) {
             return false;
         }
+        // The event in which hardware has set the PTE's young or dirty bit for the other CPU.
         HardwareEvent.Marked hardwareUpdate = run.hardwareUpdate();
         if (hardwareUpdate == null) {
             // The access has changed no PTE, so there is no update that the step could have lost.
             return true;
         }
-        return race.outcomes(before, hardwareUpdate.contiguous(), op::apply).stream()
+        // With PTE_CONT, the bit that was set stands for the whole contpte block.
+        boolean hadPteCont = hardwareUpdate.contiguous();
+        List<Outcome> outcomesOfBothOrders = race.outcomes(before, hadPteCont, /* step= */ op::apply);
+        return outcomesOfBothOrders.stream()
                 .anyMatch(allowed ->
                         allowed.result().equals(run.result()) && quick.passesTolerantCheck(allowed.machine()));
     }
@@ -140,11 +147,15 @@ public final class FailingRaceFinder {
         try {
             steps.forEach(op -> impl.runWithoutDecoding(Binding.forOperation(op), op));
         } catch (Throwable e) {
-            // This call throws if e only shows a limit of pagetwin, such as lack of memory.
-            CaughtExceptions.findRealFailure(e);
-            // Otherwise the design is not deterministic, because these steps have passed before.
+            rethrowIfLimitOfPagetwin(e);
+            // These steps have passed before, so the design is not deterministic.
             throw design.exceptionForUnrepeatedFailure();
         }
         return impl;
+    }
+
+    /** Throws if the design is not to blame for the exception, as when pagetwin has run out of memory. */
+    private static void rethrowIfLimitOfPagetwin(Throwable e) {
+        CaughtExceptions.findRealFailure(e);
     }
 }

@@ -33,12 +33,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code.
  *
- * <p>A method that reads the state takes the specification's state {@code spec}, to fill in two things:
+ * <p>The methods that read the kernel's state return a {@link Machine}, the specification's type for a state. They
+ * take the specification's own state, {@code spec}, and copy two things from it into the result:
  *
  * <ul>
- *   <li>What user space has stored at each address. The specification records that, but a kernel does not.
- *   <li>Values in which the kernel may differ, because no program could notice. {@link Abstraction} lists these
- *       <i>tolerated</i> differences.
+ *   <li>The record of what user space has stored at each address, because a kernel keeps no such record.
+ *   <li>Each value in which the kernel differs without any program being able to notice, such as tags that are restored
+ *       a little earlier. So these <i>tolerated</i> differences disappear. {@link Abstraction} lists them.
  * </ul>
  */
 public final class Implementation {
@@ -51,10 +52,11 @@ public final class Implementation {
     /** Reads the kernel's PTEs as raw bits. */
     private final PteAbstraction rawPtes;
 
-    /** A cache of the reference counts that follow from the mappings of {@link #countedState}. */
+    /** Caches the reference counts that follow from the mappings of a state. */
     private final ReferenceCounts expectedCounts;
 
-    private @Nullable Machine countedState;
+    /** The state for which {@link #expectedCounts} were last computed. */
+    private @Nullable Machine stateOfExpectedCounts;
 
     /** The invariants, conditions and locks that the design's author has added; empty if there are none. */
     private final OwnProperties ownProperties;
@@ -74,8 +76,8 @@ public final class Implementation {
     record ObservedState(Machine machine, Accounting accounting) {}
 
     /**
-     * Wraps a kernel, and registers as its hardware event listener. The kernel must not have taken a step yet: the log
-     * tracks which cache lines are dirty, and for that it needs all events since boot.
+     * Wraps a kernel, and registers as its hardware event listener. The kernel must not have taken a step yet. The log
+     * models the CPU's cache for tag storage, and needs every write since boot to know which lines are dirty.
      */
     public Implementation(Kernel kernel, Bounds bounds) {
         this.kernel = kernel;
@@ -136,9 +138,9 @@ public final class Implementation {
     }
 
     /**
-     * Adds an event which says that the last step has lost a dirty bit: another CPU stored to a page during the step,
-     * but the page is clean. The kernel cannot notice this itself, so the caller finds it by comparing states. The
-     * rules that check the {@link #events} then report the loss.
+     * Reports that the last step has lost a dirty bit: another CPU stored to a page during the step, but the page has
+     * ended up clean. The kernel cannot notice this itself, so the caller finds it by comparing states. The loss is
+     * added to the {@link #events}, where the rules about hardware events will see it.
      */
     void addLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
@@ -160,9 +162,9 @@ public final class Implementation {
         return stall;
     }
 
-    // ---- observing
+    // ---- reading the state
 
-    /** The current state, with the gaps filled in from {@code spec} as the class comment describes. */
+    /** The kernel's current state, without its tolerated differences from {@code spec}. */
     public Machine readState(Machine spec) {
         return abstraction.machine(spec);
     }
@@ -173,8 +175,8 @@ public final class Implementation {
     }
 
     /**
-     * The current state with its reference counts. If the state has only tolerated differences from {@code spec}, the
-     * result holds the very object {@code spec}, so that callers can compare with {@code ==}.
+     * {@link #readState} and {@link #readAccounting} together, and faster if the kernel is exactly in the state {@code
+     * spec}. If the state that was read equals {@code spec}, the result holds that very object.
      */
     ObservedState observe(Machine spec) {
         if (matchesExactly(spec)) {
@@ -195,6 +197,8 @@ public final class Implementation {
         return new ObservedState(
                 Refinement.withoutFreeTags(abstraction.machineWithActualTags(spec)), abstraction.accounting(spec));
     }
+
+    // ---- comparing the state with the specification's
 
     /**
      * A fast comparison that does not build the implementation's state. True proves that the states are equal. False
@@ -222,9 +226,9 @@ public final class Implementation {
 
     /** Computes the expected reference counts of a state, unless they are already cached. */
     private void updateExpectedCounts(Machine state) {
-        if (state != countedState) {
+        if (state != stateOfExpectedCounts) {
             expectedCounts.recomputeFor(state);
-            countedState = state;
+            stateOfExpectedCounts = state;
         }
     }
 
@@ -239,6 +243,8 @@ public final class Implementation {
         differences.addAll(TreeDiff.between(expected, observed.accounting()));
         return differences;
     }
+
+    // ---- details for searches and reports
 
     /**
      * The specification's state, with the implementation's extra dirty bits. On arm64, a <i>contpte block</i> of PTEs
@@ -280,7 +286,10 @@ public final class Implementation {
         return kernel.bulk().batchedPtes(loop);
     }
 
-    /** The number of allocations that the last step has tried. Only meaningful if that step saves tags. */
+    /**
+     * How many allocations the design has tried in the last step. Call this only after a step that saves tags: other
+     * steps need not reset the count.
+     */
     public int allocationsOfLastStep() {
         return kernel.tagAccess().buffers().allocations();
     }

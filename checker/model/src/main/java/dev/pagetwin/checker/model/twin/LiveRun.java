@@ -15,14 +15,13 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A run in progress. The caller (a random test, a script or a replay) chooses steps and passes them to {@link #take},
- * which runs them on a {@link Twin}: the specification and an implementation in lockstep. At the end the caller lets
- * {@code Cleanup} read everything back and free it. A run is over at its first failure or at its step limit, and then
- * ignores further steps.
+ * which runs them on a {@link Twin}: the specification and an implementation in lockstep. At the end the caller passes
+ * the run to {@code cleanup.Cleanup}, whose steps read all memory back and free it. A run is over at its first failure
+ * or at its step limit, and then ignores further steps.
  *
  * <p>The implementation is a small kernel with a {@link Design}, the scheme for managing memory tags that is under
  * test. A step fails with a {@link Divergence} if the two sides differ, or if the state breaks an invariant.
@@ -50,8 +49,11 @@ public final class LiveRun {
     /** See {@link #withRaces}. */
     private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
 
-    /** Supplies a step without effect to insert before the caller's next step, or null; see {@link #insertingNoOpStep}. */
-    private Supplier<@Nullable Op> noOpStepIfDue = () -> null;
+    /** The step that {@link #insertingNoOpStep} inserts; null if no step is inserted. */
+    private @Nullable Op noOpStep;
+
+    /** Gets the number of steps so far, and says whether to insert the {@link #noOpStep} now. */
+    private IntPredicate isNoOpStepDue = stepsSoFar -> false;
 
     /** See {@link #skippingInvariantsWhileEqual}. Always true on a large machine. */
     private boolean skipsInvariantsWhileEqual;
@@ -62,16 +64,17 @@ public final class LiveRun {
     // ---- what has happened
 
     /** Whether {@link #restriction} has ruled out a step. */
-    private boolean wasRestricted;
+    private boolean hasRuledOutStep;
 
     /** Whether the last step has skipped the comparison of the whole states. */
     private boolean skippedComparison;
 
-    // ---- probes: cheap checks, between steps, that the implementation rejects an operation; see probeRejection()
+    // ---- probes
 
     /**
-     * The steps and the probes, in their order. A probe can change a faulty kernel, so a failure may repeat only if the
-     * probes are replayed too.
+     * The steps, with the probes between them. A <em>probe</em> is an operation that is run only to see that the kernel
+     * rejects it; see {@link #probeRejection}. A faulty kernel may change its state in a probe, so the replay of a
+     * failure needs the probes too.
      */
     private final List<Op> opsAndProbes;
 
@@ -94,7 +97,8 @@ public final class LiveRun {
      * @param bounds the size and features of the machine
      * @param compare what is compared after each step
      * @throws NotApplicable if the design does not apply to such a machine, or throws while it boots there
-     * @throws UnshrunkFailure if the reference implementation crashes
+     * @throws UnshrunkFailure if the reference implementation crashes while it boots, so that there are no steps to
+     *     shrink
      */
     public static LiveRun boot(Bounds bounds, Design design, Compare compare) throws NotApplicable {
         String skipReason = design.skipReason(bounds);
@@ -106,7 +110,7 @@ public final class LiveRun {
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
-            // If the exception means that pagetwin lacks a feature, pass that on. Otherwise the design is to blame.
+            // Pass on an Unsupported, which means that pagetwin lacks a feature. Otherwise the design is to blame.
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + ThrowSites.describe(e));
         }
@@ -145,10 +149,11 @@ public final class LiveRun {
     /**
      * Inserts a step that has no effect, such as saving and reloading the state, before some of the caller's steps.
      *
-     * @param afterSteps gets the number of steps so far, and says whether to insert the step now
+     * @param isDue gets the number of steps so far, and says whether to insert the step now
      */
-    public LiveRun insertingNoOpStep(Op noOpStep, IntPredicate afterSteps) {
-        noOpStepIfDue = () -> afterSteps.test(ops.size()) ? noOpStep : null;
+    public LiveRun insertingNoOpStep(Op step, IntPredicate isDue) {
+        noOpStep = step;
+        isNoOpStepDue = isDue;
         return this;
     }
 
@@ -197,8 +202,8 @@ public final class LiveRun {
         if (isOver() || !allows(chosen)) {
             return false;
         }
-        Op noOpStep = noOpStepIfDue.get();
-        if (noOpStep != null && !runAndCheck(noOpStep)) {
+        Op inserted = noOpStep;
+        if (inserted != null && isNoOpStepDue.test(ops.size()) && !runAndCheck(inserted)) {
             return false;
         }
         return runAndCheck(raceAdder.apply(chosen, machine()));
@@ -344,13 +349,13 @@ public final class LiveRun {
     /** Whether the user allows a step. Also remembers a refusal, for {@link #wasRestricted()}. */
     public boolean allows(Op op) {
         boolean allowed = restriction.test(op);
-        wasRestricted |= !allowed;
+        hasRuledOutStep |= !allowed;
         return allowed;
     }
 
     /** Whether the user's restriction has ruled out a step. */
     public boolean wasRestricted() {
-        return wasRestricted;
+        return hasRuledOutStep;
     }
 
     /**

@@ -61,8 +61,11 @@ public final class LivenessCheck<S extends Object> {
     /** A cache of the idle states from which teardown is known to succeed. */
     private final Set<S> knownGood = new HashSet<>();
 
-    /** Supplies the steps from the checked state to the step being tried. The report needs them if that step throws. */
-    private Supplier<List<Op>> lastAttempt = List::of;
+    /**
+     * Lists the steps from the checked state up to the step being tried. Only the report of an exception needs that
+     * list, so it is built on demand.
+     */
+    private Supplier<List<Op>> stepsOfLastAttempt = List::of;
 
     LivenessCheck(Stepper<S> stepper, Bounds bounds) {
         this.stepper = stepper;
@@ -76,7 +79,7 @@ public final class LivenessCheck<S extends Object> {
 
     /** The reason why the state fails the check, or null if it passes. */
     public @Nullable Stall findStall(S start) {
-        lastAttempt = List::of;
+        stepsOfLastAttempt = List::of;
         if (knownGood.contains(start)) {
             return null;
         }
@@ -84,7 +87,7 @@ public final class LivenessCheck<S extends Object> {
         try {
             machine = stepper.machine(start);
         } catch (Throwable e) {
-            return exceptionStall(Liveness.CALLS_FINISH, /* afterSteps= */ "", e);
+            return exceptionStall(Liveness.CALLS_FINISH, /* stepsTaken= */ List.of(), e);
         }
         List<S> idleStates = new ArrayList<>();
         Stall stall = tearDown(ReachedState.start(start, machine), idleStates);
@@ -112,8 +115,8 @@ public final class LivenessCheck<S extends Object> {
                 Set<S> seen = new HashSet<>();
                 current = searchIdleState(current, seen);
                 if (current.isBusy()) {
-                    boolean searchedAllStates = seen.size() <= MAX_STATES;
-                    return unfinishedStall(current, searchedAllStates);
+                    boolean searchHitLimit = seen.size() > MAX_STATES;
+                    return unfinishedStall(current, /* isProven= */ !searchHitLimit);
                 }
                 if (knownGood.contains(current.state())) {
                     return null;
@@ -135,7 +138,7 @@ public final class LivenessCheck<S extends Object> {
             }
         } catch (Throwable e) {
             Liveness broken = current.isBusy() ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
-            return exceptionStall(broken, describeStepsTo(current), e);
+            return exceptionStall(broken, current.stepsFromStart(), e);
         }
     }
 
@@ -151,7 +154,7 @@ public final class LivenessCheck<S extends Object> {
         seen.add(start.state());
         ReachedState<S> best = start;
         while (best.isBusy() && !open.isEmpty() && seen.size() <= MAX_STATES) {
-            // A state stays in the queue until all its steps have been tried.
+            // Each round tries one more step from the best state, which stays queued until it has no step left.
             ReachedState<S> from = open.element();
             Op step = from.takeUntriedStep(finishingSteps);
             if (step == null) {
@@ -172,7 +175,7 @@ public final class LivenessCheck<S extends Object> {
 
     /** Takes a step, and remembers the way there in case the step throws. */
     private Stepper.Stepped<S> tryStep(ReachedState<S> from, Op step) {
-        lastAttempt = () ->
+        stepsOfLastAttempt = () ->
                 Stream.concat(from.stepsFromStart().stream(), Stream.of(step)).toList();
         return stepper.step(from.state(), step);
     }
@@ -182,15 +185,16 @@ public final class LivenessCheck<S extends Object> {
     /**
      * The stall for an exception that the implementation has thrown during the check.
      *
-     * @param afterSteps names the steps that the check has taken so far, as in " after munmap, zap"; may be empty
+     * @param stepsTaken the steps that the check has taken so far
      */
-    private Stall exceptionStall(Liveness broken, String afterSteps, Throwable e) {
+    private Stall exceptionStall(Liveness broken, List<Op> stepsTaken, Throwable e) {
+        String place = appendSteps("next steps", stepsTaken);
         String outcome = ExceptionText.ABORTED_BY + ExceptionText.stableText(CaughtExceptions.findRealFailure(e));
         return new Stall(
                 broken,
-                new Difference("next steps" + afterSteps, /* spec= */ "completed", /* impl= */ outcome),
+                new Difference(place, /* spec= */ "completed", /* impl= */ outcome),
                 /* isProven= */ true,
-                lastAttempt.get());
+                stepsOfLastAttempt.get());
     }
 
     /**
@@ -212,8 +216,8 @@ public final class LivenessCheck<S extends Object> {
         String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
         String work = String.join(", ", Finishing.unfinished(stuck.machine()));
         String problem = (anyStepRuns ? "retried forever (" : "deadlocked (") + cause + ")";
-        Difference difference =
-                new Difference(work + describeStepsTo(stuck), /* spec= */ "finished", /* impl= */ problem);
+        String place = appendSteps(work, stuck.stepsFromStart());
+        Difference difference = new Difference(place, /* spec= */ "finished", /* impl= */ problem);
         return new Stall(Liveness.CALLS_FINISH, difference, isProven, stuck.stepsFromStart());
     }
 
@@ -232,16 +236,14 @@ public final class LivenessCheck<S extends Object> {
         if (left.isEmpty()) {
             return null;
         }
-        StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeStepsTo(end));
+        StatePath place = StatePath.named(appendSteps(StatePath.MEMORY_IN_USE, end.stepsFromStart()));
         Difference difference = new Difference(place, /* spec= */ "none", /* impl= */ String.join(", ", left));
         return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, end.stepsFromStart());
     }
 
-    /** The steps from the checked state to this one, as in " after munmap, zap". */
-    private String describeStepsTo(ReachedState<S> end) {
-        List<String> names = end.stepsFromStart().stream()
-                .map(step -> Ops.kindOf(step).name())
-                .toList();
-        return names.isEmpty() ? "" : " after " + String.join(", ", names);
+    /** Appends the names of the steps, if there are any, as in "memory in use after munmap, zap". */
+    private static String appendSteps(String subject, List<Op> steps) {
+        List<String> names = steps.stream().map(step -> Ops.kindOf(step).name()).toList();
+        return names.isEmpty() ? subject : subject + " after " + String.join(", ", names);
     }
 }

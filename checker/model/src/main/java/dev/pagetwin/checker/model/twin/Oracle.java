@@ -34,20 +34,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>A rule has the form "if precondition, then claim", so it passes trivially in a run that never meets the
- * precondition. To expose that, the oracle counts how often each precondition is met. Each such time is a <em>hit</em>.
+ * precondition. To expose that, the oracle counts how often each precondition is met. Each such time is a <em>hit</em>,
+ * and a rule with a hit has <em>applied</em> to the step.
  *
  * <p>A rule writes its findings to a {@link Checks} object: {@code reached()} is its number of hits, and
  * {@code broken()} lists its violations. A {@code Machine} is a state, and an {@link Accounting} holds the reference
  * counts that go with it. Names are returned in the order of {@link Invariants#ALL} or {@link Monitors#ALL}.
  */
 public final class Oracle {
-    /** The positions of the step invariants in {@link Invariants#ALL}, which also has the state invariants. */
-    private static final int[] STEP_RULE_INDICES = IntStream.range(0, Invariants.ALL.size())
+    /** For each of the {@link #STEP_RULES}, its position in {@link Invariants#ALL}. */
+    private static final int[] POSITIONS_IN_ALL = IntStream.range(0, Invariants.ALL.size())
             .filter(i -> Invariants.ALL.get(i).isAboutSteps())
             .toArray();
 
-    /** The code of each of those invariants. Cast only once, since a cast takes as long as a typical rule. */
-    private static final Invariant.StepRule[] STEP_RULES = IntStream.of(STEP_RULE_INDICES)
+    /** The step invariants alone. They are cast here, once, since a cast takes as long as a typical rule. */
+    private static final Invariant.StepRule[] STEP_RULES = IntStream.of(POSITIONS_IN_ALL)
             .mapToObj(i -> (Invariant.StepRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StepRule[]::new);
 
@@ -118,18 +119,18 @@ public final class Oracle {
         if (step.result() instanceof Result.Rejected || step.op() instanceof Bulk) {
             return broken;
         }
+        // Rules share one empty Checks object until a rule writes to it. That saves an allocation for each rule.
         Checks checks = new Checks();
-        for (int rule = 0; rule < STEP_RULES.length; rule++) {
-            int invariant = STEP_RULE_INDICES[rule];
-            STEP_RULES[rule].judge(step, checks);
-            if (checks.reached() > 0) {
-                stepInvariantHits[invariant] += checks.reached();
-                onHit.accept(invariant);
+        for (int i = 0; i < STEP_RULES.length; i++) {
+            STEP_RULES[i].judge(step, checks);
+            long hits = checks.reached();
+            if (hits > 0) {
+                int position = POSITIONS_IN_ALL[i];
+                stepInvariantHits[position] += hits;
+                onHit.accept(position);
                 if (!checks.broken().isEmpty()) {
-                    broken.add(Invariants.ALL.get(invariant).name());
+                    broken.add(Invariants.ALL.get(position).name());
                 }
-                // This rule has written to the Checks object, so the next rule needs a new one. A rule without a hit
-                // leaves the object empty, and reusing it then saves an allocation.
                 checks = new Checks();
             }
         }
@@ -149,8 +150,9 @@ public final class Oracle {
             Monitor monitor = Monitors.ALL.get(i);
             Checks checks = new Checks();
             monitor.rule().judge(context, events, checks);
-            monitorHits[i] += checks.reached();
-            if (checks.reached() > 0) {
+            long hits = checks.reached();
+            monitorHits[i] += hits;
+            if (hits > 0) {
                 appliedMonitors |= 1 << i;
             }
             if (!checks.broken().isEmpty()) {
@@ -182,9 +184,14 @@ public final class Oracle {
     }
 
     /**
-     * A bit mask that describes the last call of {@link #brokenMonitors}. Bit {@code i} is set if monitor {@code i} of
-     * {@link Monitors#ALL} had a hit. Bit {@code Monitors.ALL.size() + i} is set if monitor {@code i} of {@link
-     * Monitors#FOR_REVIEW} was broken.
+     * The monitors that a search should count after the last call of {@link #brokenMonitors}, as a bit mask. The mask
+     * has two parts:
+     *
+     * <ul>
+     *   <li>The low bits stand for {@link Monitors#ALL}. A bit is set if its monitor had a hit.
+     *   <li>The bits above them stand for {@link Monitors#FOR_REVIEW}. A bit is set if its monitor was broken, and so
+     *       asks for a review.
+     * </ul>
      */
     public int appliedMonitors() {
         return appliedMonitors;

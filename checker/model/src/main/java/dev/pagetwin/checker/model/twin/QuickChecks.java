@@ -18,22 +18,28 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
  * Fast checks that the implementation follows the specification, for searches that try many steps from one state. The
- * {@link StepChecker} makes all checks at once. Here each method makes only some of them, so that a search can skip the
- * checks whose answer it already knows. The two sides must be in the same state before each step.
+ * {@link StepChecker} makes all checks at once. Here they are separate, so that a search can skip those whose answer it
+ * already knows. With both sides in the same state, a search does this:
  *
- * <p>This class never reports a failure itself. If a check fails, the search calls {@link #judgeLastStep}, and the
- * {@code StepChecker} decides and describes the failure. If the <em>design</em> (the code under test) throws, the check
- * fails too, and the exception is kept for {@code judgeLastStep}.
+ * <ol>
+ *   <li>It runs a step with {@link #runAndCheckEvents}. That checks the result, and the <em>monitors</em>: the rules
+ *       about the step's hardware events, such as PTE writes and TLB flushes.
+ *   <li>It checks the new state, for example with {@link #passesTolerantCheck}.
+ *   <li>If a check has failed, it calls {@link #judgeLastStep}, where the {@code StepChecker} decides whether the step
+ *       is really wrong, and describes the failure.
+ * </ol>
  *
- * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes. A
- * monitor <em>applies</em> to a step if the step has events of the kind that it judges. To measure coverage, a search
- * gets these monitors as a bit mask; see {@link Oracle#appliedMonitors}.
+ * <p>If the <em>design</em> (the code under test) throws, the check fails, and the exception is kept for {@code
+ * judgeLastStep}.
  */
 public final class QuickChecks {
-    /** Marks an operation that the specification accepts, in the array {@code reasons} of {@link #rejectsAlike}. */
+    /** Stands in place of the ordinal of a {@link Rejection} if the specification accepts the operation. */
     public static final int ENABLED = -1;
 
-    /** Takes the place of the mask of applied monitors if a check has failed. */
+    /**
+     * The answer for a step that has failed its check. For a step that passes, the answer is the bit mask {@link
+     * Oracle#appliedMonitors}, with which a search counts how often each monitor was put to the test.
+     */
     public static final int WRONG = -1;
 
     private static final int NO_MONITOR_APPLIED = 0;
@@ -52,7 +58,7 @@ public final class QuickChecks {
     private long lastResultCode;
 
     /** The exception of the last step, or of a check after it. */
-    private @Nullable Throwable lastFailure;
+    private @Nullable Throwable lastException;
 
     public QuickChecks(Implementation impl) {
         this(impl, new MonitorCache());
@@ -71,7 +77,7 @@ public final class QuickChecks {
      * Runs a step, and checks its result and hardware events.
      *
      * @param binding calls the kernel's method for this kind of operation
-     * @return the mask of applied monitors, or {@link #WRONG} if the result is wrong or a monitor is broken
+     * @return {@link #WRONG} if the result is wrong or a monitor is broken; otherwise the mask of applied monitors
      */
     public int runAndCheckEvents(Binding binding, Op op, Machine before, Result expected) {
         try {
@@ -82,7 +88,7 @@ public final class QuickChecks {
             // Without events, no monitor applies.
             return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.appliedMonitorsOrWrong(before, log);
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return WRONG;
         }
     }
@@ -91,12 +97,18 @@ public final class QuickChecks {
      * What happened in a step that raced with another CPU's access.
      *
      * @param result the implementation's result
-     * @param appliedMonitors the mask of monitors that have applied to the other CPU's events, or {@link #WRONG}
+     * @param appliedMonitors {@link #WRONG} if the step {@link #hasFailed}; otherwise the mask of the monitors that
+     *     have applied to the other CPU's events. For the step's own events, {@link #runAndCheckEvents} gives the mask
      * @param hardwareUpdate the update of the young or dirty bit by hardware, or null if the access changed no PTE
      * @param overlapped whether the access really happened during the step, and not after it
      */
     public record RacedStepResult(
-            Result result, int appliedMonitors, HardwareEvent.@Nullable Marked hardwareUpdate, boolean overlapped) {}
+            Result result, int appliedMonitors, HardwareEvent.@Nullable Marked hardwareUpdate, boolean overlapped) {
+        /** Whether a monitor is broken, or the design has thrown. */
+        public boolean hasFailed() {
+            return appliedMonitors == WRONG;
+        }
+    }
 
     /**
      * Runs a step with its race, and checks the hardware events. The caller checks the result, because the correct
@@ -104,14 +116,14 @@ public final class QuickChecks {
      */
     public RacedStepResult runWithRace(Raced op, Machine before) {
         try {
-            Result answer = ResultDecoder.decode(run(Binding.forOperation(op), op));
-            // First judge the step's own events, and then the other CPU's.
-            boolean monitorsHold = monitors.appliedMonitorsOrWrong(before, log) != WRONG
+            Result result = ResultDecoder.decode(run(Binding.forOperation(op), op));
+            boolean ownEventsPass = monitors.appliedMonitorsOrWrong(before, log) != WRONG;
+            boolean allEventsPass = ownEventsPass
                     && oracle.brokenMonitors(before, log.raceEvents()).isEmpty();
-            int appliedMonitors = monitorsHold ? oracle.appliedMonitors() : WRONG;
-            return new RacedStepResult(answer, appliedMonitors, log.hardwareUpdate(), impl.raceOverlapped());
+            int appliedMonitors = allEventsPass ? oracle.appliedMonitors() : WRONG;
+            return new RacedStepResult(result, appliedMonitors, log.hardwareUpdate(), impl.raceOverlapped());
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             // WRONG makes the caller ask for the full check, so the other values are only placeholders.
             return new RacedStepResult(Result.OK, WRONG, /* hardwareUpdate= */ null, /* overlapped= */ false);
         }
@@ -125,48 +137,53 @@ public final class QuickChecks {
         try {
             return ResultDecoder.isRejected(run(Binding.forOperation(op), op), expected);
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return false;
         }
     }
 
     /**
-     * Whether the implementation agrees with the specification's rejections. Each operation that the specification
-     * rejects must be rejected by the implementation too, and for the same reason. The arguments are parallel arrays,
-     * because a search asks this in every state.
+     * Does {@link #isRejected} for all the operations that the specification rejects in the state {@code spec}. A
+     * search asks this in every state, so the operations come in arrays that it has prepared once. An example:
      *
-     * @param ops operations, grouped by kind
-     * @param bindings for each operation, the object that calls the kernel's method for it
-     * @param ends for each operation, the index at which its group ends. For the kinds A, A, B, this is 2, 2, 3
-     * @param reasons receives the ordinal of each rejection, or {@link #ENABLED}; incomplete if the result is false
+     * <pre>
+     * ops       fault v0   fault v1   exit A     sorted by kind
+     * bindings  fault      fault      exit       calls the kernel's method for that kind
+     * kindEnds  2          2          3          the index at which the next kind begins
+     * </pre>
+     *
+     * @param reasons receives the specification's answer to each operation: the ordinal of its {@link Rejection}, or
+     *     {@link #ENABLED}. Incomplete if the result is false
      */
-    public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
+    public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] kindEnds, Machine spec, int[] reasons) {
         // Restart the count of loop iterations, by which an endless loop is detected.
         HangDetector.resetBudget(kernel.geometry());
         try {
-            // Each round handles all operations of one kind.
-            for (int from = 0; from < ops.length; from = ends[from]) {
-                if (!bindings[from].rejectsAlike(kernel, ops, from, ends[from], spec, reasons)) {
+            int kindStart = 0;
+            while (kindStart < ops.length) {
+                int kindEnd = kindEnds[kindStart];
+                if (!bindings[kindStart].rejectsAlike(kernel, ops, kindStart, kindEnd, spec, reasons)) {
                     return false;
                 }
+                kindStart = kindEnd;
             }
             return true;
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return false;
         }
     }
 
     /** Runs a step, and keeps its result code for {@link #judgeLastStep}. */
     private long run(Binding binding, Op op) {
-        lastFailure = null;
+        lastException = null;
         lastResultCode = impl.runWithoutDecoding(binding, op);
         return lastResultCode;
     }
 
     /**
-     * Appends the last step's hardware events to a cache key, in as much detail as the monitors need. Steps with equal
-     * keys have equal events.
+     * Appends the last step's hardware events to a key, so that a search can cache a verdict about these events. The
+     * key has as much detail as the monitors need.
      */
     public void appendLastEventsTo(LongArrayList key) {
         log.appendToCacheKey(key);
@@ -175,14 +192,15 @@ public final class QuickChecks {
     // ---- states
 
     /**
-     * Whether the implementation is in the specification's state {@code spec}, apart from differences that no program
-     * can see, and {@link #passesSelfChecks passes its self-checks}. The caller checks the specification's invariants.
+     * Whether the implementation is in the state {@code spec}, apart from differences that no program can see. Like the
+     * two stricter checks below, this also requires that the kernel's data structures are consistent, and that the
+     * design's own invariants hold. The caller checks the specification's invariants.
      */
     public boolean passesTolerantCheck(Machine spec) {
         try {
             return (impl.matchesExactly(spec) || matchesWithTolerances(spec)) && passesSelfChecks(spec);
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return false;
         }
     }
@@ -197,7 +215,7 @@ public final class QuickChecks {
         try {
             return impl.matchesExactly(spec) && passesSelfChecks(spec);
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return false;
         }
     }
@@ -209,7 +227,7 @@ public final class QuickChecks {
                     && oracle.brokenStateInvariants(spec, impl.expectedAccounting(spec))
                             .isEmpty();
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return false;
         }
     }
@@ -233,7 +251,7 @@ public final class QuickChecks {
             kernel.checkCounts();
             return true;
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return false;
         }
     }
@@ -246,9 +264,16 @@ public final class QuickChecks {
         try {
             return impl.withSpreadDirtyBits(spec);
         } catch (Throwable e) {
-            lastFailure = CaughtExceptions.findRealFailure(e);
+            keepException(e);
             return null;
         }
+    }
+
+    // ---- after a check has failed
+
+    /** Keeps what the design has thrown for {@link #judgeLastStep}. */
+    private void keepException(Throwable e) {
+        lastException = CaughtExceptions.findRealFailure(e);
     }
 
     /**
@@ -258,9 +283,9 @@ public final class QuickChecks {
      * @param number the position of the step in its run, for the report
      */
     public JudgedStep judgeLastStep(StepChecker checker, Op op, Machine before, int number) {
-        Throwable failure = lastFailure;
-        if (failure != null) {
-            return checker.judgeCrash(op.apply(before), failure, number);
+        Throwable thrown = lastException;
+        if (thrown != null) {
+            return checker.judgeCrash(op.apply(before), thrown, number);
         }
         try {
             return checker.judgeFinishedStep(op, before, impl.decode(lastResultCode), number);

@@ -11,8 +11,9 @@ import dev.pagetwin.spec.state.Pte;
  * Two cheaper ways to run a step and check it against the specification, which a {@link Twin} uses in long runs.
  * Neither reports a failure itself. If a check does not hold, the full {@link StepChecker} judges the step.
  *
- * <p>The <em>design</em> is the scheme for managing memory tags that is under test. It may have a choice, such as when
- * to restore a page's tags. The specification then copies the design's choice, and continues from that state.
+ * <p>The <em>design</em> is the scheme for managing memory tags that is under test. It may legally differ from the
+ * <em>reference</em>, pagetwin's own design, for example by restoring a page's tags earlier. The specification then
+ * copies the difference, and continues from that state.
  *
  * @param compare how strictly the two sides are compared
  * @param oracle evaluates the invariants, and the monitors (rules about PTE writes, TLB flushes and other hardware
@@ -20,24 +21,26 @@ import dev.pagetwin.spec.state.Pte;
  */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
-     * Takes a step, and skips the state invariants if the implementation ends exactly in the specification's state. In
-     * such a state the invariants would only test the specification, not the design. Do not use this method once the
-     * specification has copied a choice, because its state then depends on the design.
+     * Takes a step, and skips the state invariants if the implementation ends exactly in the specification's state. The
+     * specification has reached that state on its own, so the invariants would say nothing about the design.
+     *
+     * <p>That argument fails once the specification has copied a difference from the design. For the rest of such a
+     * run, the caller must use the full checker.
      *
      * @param number the step's number, from 1
      */
     JudgedStep stepSkippingInvariants(Op op, Machine before, int number) {
-        if (!hasShortcut(op, before)) {
+        if (needsFullChecker(op, before)) {
             return checker.step(op, before, number);
         }
         try {
-            Result answer = impl.run(op);
-            AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, answer, impl, compare);
-            if (hasCorrectResultAndEvents(before, answer, allowed)
+            Result implResult = impl.run(op);
+            AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, implResult, impl, compare);
+            if (hasCorrectResultAndEvents(before, implResult, allowed)
                     && endsInCorrectState(new TakenStep(before, op, allowed.outcome()))) {
-                return passed(answer, allowed.machine(), allowed.differsFromReference());
+                return passed(implResult, allowed.machine(), allowed.differsFromReference());
             }
-            return checker.judgeFinishedStep(op, before, answer, number);
+            return checker.judgeFinishedStep(op, before, implResult, number);
         } catch (Throwable e) {
             return checker.judgeCrash(op.apply(before), e, number);
         }
@@ -48,43 +51,44 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      * maps. The rest of the state is not checked, so the caller must run a full check later.
      */
     JudgedStep stepWithoutStateComparison(Op op, Machine before, int number) {
-        if (!hasShortcut(op, before)) {
+        if (needsFullChecker(op, before)) {
             return checker.step(op, before, number);
         }
         try {
-            Result answer = impl.run(op);
-            AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, answer, impl, compare);
+            Result implResult = impl.run(op);
+            AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, implResult, impl, compare);
             Machine spec = allowed.machine();
-            if (hasCorrectResultAndEvents(before, answer, allowed) && hasCorrectTagStorage(spec)) {
-                // The specification's state with the tags that the pages really have; the same object if no tag
-                // differs.
-                Machine actual = impl.abstraction().withActualTags(spec);
-                boolean tagsDiffer = actual != spec;
-                if ((!tagsDiffer || compare.permitsDesignChoices()) && newMappingsHaveCorrectTags(actual)) {
-                    return passed(answer, actual, allowed.differsFromReference() || tagsDiffer);
-                }
+            if (!hasCorrectResultAndEvents(before, implResult, allowed) || !hasCorrectTagStorage(spec)) {
+                return checker.judgeFinishedStep(op, before, implResult, number);
             }
-            return checker.judgeFinishedStep(op, before, answer, number);
+
+            // withActualTags() returns its argument if no page has other tags in the implementation.
+            Machine withActualTags = impl.abstraction().withActualTags(spec);
+            boolean tagsDiffer = withActualTags != spec;
+            boolean isDifferenceForbidden = tagsDiffer && !compare.permitsDesignChoices();
+            if (isDifferenceForbidden || !newMappingsHaveCorrectTags(withActualTags)) {
+                return checker.judgeFinishedStep(op, before, implResult, number);
+            }
+            boolean resultDiffers = allowed.differsFromReference();
+            return passed(implResult, withActualTags, /* differsFromReference= */ resultDiffers || tagsDiffer);
         } catch (Throwable e) {
             return checker.judgeCrash(op.apply(before), e, number);
         }
     }
 
-    /**
-     * Whether the step may skip the full checker. Only two modes of comparison allow that: STATE, in which any
-     * difference fails, and REFINEMENT, in which the design may make choices.
-     */
-    private boolean hasShortcut(Op op, Machine before) {
+    /** Whether the step needs a check that only the full checker makes. */
+    private boolean needsFullChecker(Op op, Machine before) {
         if (compare == Compare.STATE) {
-            // In this mode a rejected step must leave the kernel untouched. Only the full checker tests that.
-            boolean isAccepted = op.guard(before) == null;
-            return isAccepted;
+            // In this mode a rejected step must leave even the kernel's internal state untouched.
+            boolean isRejected = op.guard(before) != null;
+            return isRejected;
         }
-        return compare == Compare.REFINEMENT;
+        // There are no shortcuts for the modes PROGRESS and RESULTS.
+        return compare != Compare.REFINEMENT;
     }
 
-    private boolean hasCorrectResultAndEvents(Machine before, Result answer, AllowedOutcome allowed) {
-        return answer.equals(allowed.result())
+    private boolean hasCorrectResultAndEvents(Machine before, Result implResult, AllowedOutcome allowed) {
+        return implResult.equals(allowed.result())
                 && !allowed.lostDirtyBit()
                 && oracle.brokenMonitors(before, impl.events()).isEmpty();
     }
@@ -126,8 +130,8 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         return true;
     }
 
-    private JudgedStep passed(Result answer, Machine after, boolean designHasChosenDifferently) {
+    private JudgedStep passed(Result implResult, Machine after, boolean differsFromReference) {
         // With contpte, the implementation may legally have extra dirty bits. The specification copies them.
-        return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after), designHasChosenDifferently);
+        return JudgedStep.passed(implResult, impl.withSpreadDirtyBits(after), differsFromReference);
     }
 }

@@ -13,7 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Names the field in which the specification and the implementation have a {@link Difference}. For example, the path
  * {@code mm A / pte v0 / dirty} has three parts: process A, its PTE for the virtual page v0, and the dirty bit of that
- * PTE. Short names such as A, v0, p0 (a page frame) and s0 (a swap slot) are called <em>symbols</em>.
+ * PTE. Short names such as A, v0, p0 (a page frame), s0 (a swap slot) and o0 (a file offset) are called
+ * <em>symbols</em>.
  *
  * <p>A difference outside the state, as in the {@link #RESULT} of a step, has a path of a single part.
  *
@@ -40,7 +41,7 @@ public record StatePath(List<Part> parts) {
 
     /**
      * Matches a part that has a key, such as {@code pte v0} or {@code swap count of s1}. Group 1 is the label. Group 2
-     * is the key: a process's letter, a symbol such as {@code v0}, or a number.
+     * is the key: a process's letter, a symbol such as {@code o0}, {@code p0}, {@code s0} or {@code v0}, or a number.
      */
     private static final Pattern LABEL_AND_KEY = Pattern.compile("([a-z][a-zA-Z ]*) ([A-Z]|[opsv]?[0-9]+)");
 
@@ -127,13 +128,13 @@ public record StatePath(List<Part> parts) {
 
     /** The {@link ObjectSymbols} of the pages, addresses and slots along the path, outermost first. */
     public Set<String> symbols() {
-        // Search the whole text, because a label can contain symbols too, if it describes a call that cannot finish.
+        // Search the whole text, because a label can contain symbols too; see mentions().
         return ObjectSymbols.in(toString());
     }
 
     /** Whether a process, page, address or slot with this symbol lies on the path. */
     public boolean mentions(String symbol) {
-        // A symbol is normally a key. But if a label describes a call that cannot finish, it has symbols as words.
+        // A symbol is normally a key. But the label for work that cannot finish is a phrase, such as "p0 locked".
         return parts.stream()
                 .anyMatch(part -> part.key().equals(symbol)
                         || List.of(part.label().split(" ")).contains(symbol));
@@ -147,7 +148,10 @@ public record StatePath(List<Part> parts) {
         return toString().replaceAll("[0-9]+", "n");
     }
 
-    /** Two paths are equal if their texts are equal. */
+    /**
+     * Two paths are equal if their texts are equal. A counterexample file keeps only the text, so a path that is read
+     * back need not have its labels and keys split as in the original.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof StatePath path && toString().equals(path.toString());

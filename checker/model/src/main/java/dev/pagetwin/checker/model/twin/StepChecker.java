@@ -37,7 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The <em>design</em> is the part of the implementation that manages memory tags. {@link Refinement} lists the
  * <em>legal choices</em> that it may have, such as when to restore a page's tags. {@link Compare} selects how strict
- * the comparison is: the comparison is:
+ * the comparison is:
  *
  * <ul>
  *   <li>{@code STATE}: any difference fails, so the design has no choices.
@@ -77,17 +77,14 @@ public final class StepChecker {
         }
     }
 
-    /**
-     * Judges a step that the implementation has just run, with the result {@code answer}. The caller catches what the
-     * design throws.
-     */
-    JudgedStep judgeFinishedStep(Op op, Machine before, Result answer, int number) {
-        AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, answer, impl, compare);
+    /** Judges a step that the implementation has just run. The caller catches what the design throws. */
+    JudgedStep judgeFinishedStep(Op op, Machine before, Result implResult, int number) {
+        AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, implResult, impl, compare);
         if (allowed.lostDirtyBit()) {
             // Another CPU has stored to a page during the step, but the page is clean. Let a monitor report that.
             impl.addLostDirtyBit();
         }
-        return judgeAgainst(op, before, allowed, answer, impl.events(), number);
+        return judgeAgainst(op, before, allowed, implResult, impl.events(), number);
     }
 
     /** Judges the current state alone, as if a step had just succeeded without changing anything. */
@@ -109,66 +106,102 @@ public final class StepChecker {
     }
 
     /**
-     * Observes the implementation's state, compares it with the allowed outcome, and checks every property.
+     * Compares the implementation with the allowed outcome, and checks every property.
      *
      * @param op the step, or null to judge a state alone
-     * @param answer the implementation's result
+     * @param allowed the result and the state after the step in the specification
+     * @param implResult the implementation's result
      */
     private JudgedStep judgeAgainst(
             @Nullable Op op,
             Machine before,
             AllowedOutcome allowed,
-            Result answer,
+            Result implResult,
             List<HardwareEvent> events,
             int number) {
-        Machine spec = allowed.machine();
-        if (compare == Compare.RESULTS && answer.equals(allowed.result())) {
-            return JudgedStep.passed(answer, spec, /* differsFromReference= */ false);
+        if (compare == Compare.RESULTS && implResult.equals(allowed.result())) {
+            return JudgedStep.passed(implResult, allowed.machine(), /* differsFromReference= */ false);
         }
+        return compare.permitsDesignChoices()
+                ? judgeWithChoices(op, before, allowed, implResult, events, number)
+                : judgeWithoutChoices(op, before, allowed, implResult, events, number);
+    }
 
-        // If the design may make choices, read the tags that its pages really have, so that the specification can
-        // follow. Otherwise read the state without the differences that no program can see.
-        ObservedState after = compare.permitsDesignChoices() ? impl.observeActualTags(spec) : impl.observe(spec);
+    /** The step fails if it breaks a rule, or if the two sides differ in anything that a program could see. */
+    private JudgedStep judgeWithoutChoices(
+            @Nullable Op op,
+            Machine before,
+            AllowedOutcome allowed,
+            Result implResult,
+            List<HardwareEvent> events,
+            int number) {
+        ObservedState implAfter = impl.observe(allowed.machine());
+        List<String> broken = brokenRules(op, before, allowed.machine(), implResult, implAfter, events);
+        boolean passes =
+                broken.isEmpty() && differences(allowed, implResult, implAfter).isEmpty();
+        return passes ? pass(allowed, implResult, implAfter) : fail(allowed, implResult, implAfter, broken, number);
+    }
 
-        List<String> broken = brokenRules(op, before, spec, answer, after, events);
-        if (compare.permitsDesignChoices()) {
-            // Some invariants and monitors only describe how arm64 manages tags. Another design need not obey them.
-            broken.removeIf(rule -> ToleratedViolations.permits(rule, after.machine(), after.accounting(), events));
-            // An invariant's name tells the user more, so look for other differences only if nothing else is broken.
-            if (broken.isEmpty()) {
-                broken.addAll(brokenPromise(allowed, answer, after));
+    /** The step fails if it breaks a rule that binds every design, or if a difference is not a legal choice. */
+    private JudgedStep judgeWithChoices(
+            @Nullable Op op,
+            Machine before,
+            AllowedOutcome allowed,
+            Result implResult,
+            List<HardwareEvent> events,
+            int number) {
+        // Read the tags that the pages really have, so that the specification can follow the design's choice.
+        ObservedState implAfter = impl.observeActualTags(allowed.machine());
+        // A step that saves tags may say "let the allocation fail". A design that allocates nothing succeeds anyway.
+        // The invariants must see what has really happened, so rewrite the step to fit the design's result.
+        Op asTaken = op == null ? null : TagSaveFailures.withAllocationLike(op, implResult);
+
+        List<String> broken = brokenRules(asTaken, before, allowed.machine(), implResult, implAfter, events);
+        // Some invariants and monitors only describe how arm64 manages tags. Another design need not obey them.
+        broken.removeIf(rule -> ToleratedViolations.permits(rule, implAfter.machine(), implAfter.accounting(), events));
+
+        // A promise is more general than an invariant or a monitor, so report it only if none of those is broken.
+        if (broken.isEmpty()) {
+            DesignPromise promise = brokenPromise(allowed, implResult, implAfter);
+            if (promise != null) {
+                broken.add(promise.property());
             }
         }
+        return broken.isEmpty()
+                ? pass(allowed, implResult, implAfter)
+                : fail(allowed, implResult, implAfter, broken, number);
+    }
 
-        if (!broken.isEmpty() || hasForbiddenDifference(allowed, answer, after)) {
-            return JudgedStep.failed(
-                    allowed.outcome(), Divergence.of(number, differences(allowed, answer, after), broken));
-        }
-        // Throws if the kernel's data structures are inconsistent.
+    /** Lets the step pass, after one last check: throws if the kernel's data structures are inconsistent. */
+    private JudgedStep pass(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         impl.kernel().checkRep();
-        // The reference is pagetwin's own design. It behaves exactly as the specification does.
-        boolean differsFromReference =
-                allowed.differsFromReference() || !after.machine().equals(spec);
+        // The reference, pagetwin's own design, always has the specification's result and state.
+        boolean resultDiffers = allowed.differsFromReference();
+        boolean differsFromReference = resultDiffers || !implAfter.machine().equals(allowed.machine());
         // The next step starts from the observed state, with the extra dirty bits that contpte may have caused.
-        return JudgedStep.passed(answer, impl.withSpreadDirtyBits(after.machine()), differsFromReference);
+        return JudgedStep.passed(implResult, impl.withSpreadDirtyBits(implAfter.machine()), differsFromReference);
+    }
+
+    private JudgedStep fail(
+            AllowedOutcome allowed, Result implResult, ObservedState implAfter, List<String> broken, int number) {
+        Divergence divergence = Divergence.of(number, differences(allowed, implResult, implAfter), broken);
+        return JudgedStep.failed(allowed.outcome(), divergence);
     }
 
     /** The names of the broken invariants and monitors, including the invariants that the design's author has added. */
     private List<String> brokenRules(
             @Nullable Op op,
             Machine before,
-            Machine spec,
-            Result answer,
-            ObservedState after,
+            Machine specAfter,
+            Result implResult,
+            ObservedState implAfter,
             List<HardwareEvent> events) {
-        List<String> broken = brokenStateInvariants(spec, after);
+        List<String> broken = brokenStateInvariants(specAfter, implAfter);
         if (op != null) {
-            // An operation says whether its allocation fails. If that is the design's choice, make the two agree.
-            Op taken = compare.permitsDesignChoices() ? TagSaveFailures.withAllocationLike(op, answer) : op;
-            broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, taken, answer, after.machine())));
+            broken.addAll(oracle.brokenStepInvariants(new TakenStep(before, op, implResult, implAfter.machine())));
         }
         broken.addAll(oracle.brokenMonitors(before, events));
-        broken.addAll(impl.ownProperties().brokenInvariants(after.machine()));
+        broken.addAll(impl.ownProperties().brokenInvariants(implAfter.machine()));
         return broken;
     }
 
@@ -176,45 +209,39 @@ public final class StepChecker {
      * Some state invariants count the holders of each page, such as the PTEs that map it, and take quadratic time. A
      * large machine skips these invariants if its mappings and counts equal the specification's.
      */
-    private List<String> brokenStateInvariants(Machine spec, ObservedState after) {
-        return ModelSize.isLarge(spec.bounds()) && hasCorrectMappingsAndCounts(spec, after)
-                ? oracle.brokenStateInvariantsExceptSlow(after.machine(), after.accounting())
-                : oracle.brokenStateInvariants(after.machine(), after.accounting());
+    private List<String> brokenStateInvariants(Machine specAfter, ObservedState implAfter) {
+        return ModelSize.isLarge(specAfter.bounds()) && hasCorrectMappingsAndCounts(specAfter, implAfter)
+                ? oracle.brokenStateInvariantsExceptSlow(implAfter.machine(), implAfter.accounting())
+                : oracle.brokenStateInvariants(implAfter.machine(), implAfter.accounting());
     }
 
-    private boolean hasCorrectMappingsAndCounts(Machine spec, ObservedState after) {
+    private boolean hasCorrectMappingsAndCounts(Machine specAfter, ObservedState implAfter) {
         // No legal choice changes a mapping.
-        boolean differsOnlyByLegalChoices = Refinement.promiseBrokenByState(spec, after.machine()) == null;
-        return differsOnlyByLegalChoices && after.accounting().equals(impl.expectedAccounting(after.machine()));
-    }
-
-    /** Whether the two sides differ, although the comparison leaves the design no choices. */
-    private boolean hasForbiddenDifference(AllowedOutcome allowed, Result answer, ObservedState after) {
-        return !compare.permitsDesignChoices()
-                && !differences(allowed, answer, after).isEmpty();
+        boolean differsOnlyByLegalChoices = Refinement.promiseBrokenByState(specAfter, implAfter.machine()) == null;
+        return differsOnlyByLegalChoices && implAfter.accounting().equals(impl.expectedAccounting(implAfter.machine()));
     }
 
     /** The differences in the result and, unless only results are compared, in the state. */
-    private List<Difference> differences(AllowedOutcome allowed, Result answer, ObservedState after) {
+    private List<Difference> differences(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         List<Difference> differences = new ArrayList<>();
-        if (!answer.equals(allowed.result())) {
-            differences.add(new Difference(StatePath.RESULT, allowed.result().text(), answer.text()));
+        if (!implResult.equals(allowed.result())) {
+            differences.add(new Difference(StatePath.RESULT, allowed.result().text(), implResult.text()));
         }
         if (compare != Compare.RESULTS) {
-            differences.addAll(impl.differences(allowed.machine(), after));
+            differences.addAll(impl.differences(allowed.machine(), implAfter));
         }
         return differences;
     }
 
     /**
-     * A difference that is no legal choice breaks a {@link DesignPromise}, a rule for all designs. Returns the name of
-     * that promise as a list of one, or an empty list if there is no such difference.
+     * A difference that is no legal choice breaks a {@link DesignPromise}, a rule for all designs. Returns that
+     * promise, or null if there is no such difference.
      */
-    private static List<String> brokenPromise(AllowedOutcome allowed, Result answer, ObservedState after) {
-        DesignPromise promise = answer.equals(allowed.result())
-                ? Refinement.promiseBrokenByState(allowed.machine(), after.machine())
-                : TagSaveFailures.promiseBrokenByResult(answer);
-        return promise == null ? List.of() : List.of(promise.property());
+    private static @Nullable DesignPromise brokenPromise(
+            AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
+        return implResult.equals(allowed.result())
+                ? Refinement.promiseBrokenByState(allowed.machine(), implAfter.machine())
+                : TagSaveFailures.promiseBrokenByResult(implResult);
     }
 
     /**
@@ -264,6 +291,7 @@ public final class StepChecker {
      */
     JudgedStep judgeCrash(Outcome specified, Throwable thrown, int number) {
         Throwable failure = CaughtExceptions.findRealFailure(thrown);
+        // A design with choices is judged by its promises, so name the rule that the exception breaks.
         List<String> broken = compare.permitsDesignChoices() ? List.of(CrashRule.nameFor(failure)) : List.of();
         return JudgedStep.failed(specified, Divergence.ofException(number, failure, broken));
     }
