@@ -6,8 +6,8 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Estimates what it costs to replay, shrink or show a counterexample, so that files that would cost too much can be
- * refused. The cost grows with the machine's size times the number of steps, and even a short file can make that
+ * Estimates what it costs to replay, shrink, search or show a counterexample, so that files that would cost too much
+ * can be refused. The cost grows with the machine's size times the number of steps, and even a short file can make that
  * product large. Costs are computed, not timed, so every host accepts the same files.
  */
 public final class ReplayCost {
@@ -34,7 +34,10 @@ public final class ReplayCost {
     /** The most state elements that an export of the state after every step may hold: a few hundred megabytes. */
     public static final long MAX_EXPORTED_ELEMENTS = 4_000_000;
 
-    /** The most operations, each with its arguments, that an exhaustive search may list: a few megabytes. */
+    /**
+     * Shrinking may search a counterexample's machine exhaustively. That search lists every operation with every
+     * combination of arguments. This is the longest such list: a few megabytes.
+     */
     public static final long MAX_OPERATIONS = 200_000;
 
     /** The most table rows in an HTML report. It shows as many states as fit, but at least {@link #MIN_STATES}. */
@@ -81,7 +84,7 @@ public final class ReplayCost {
     /** The cost of taking one step and then comparing the two models, in tag comparisons. */
     static long costOfStep(Bounds bounds) {
         int ptes = bounds.mms() * bounds.vas();
-        int shmemPages = bounds.offsets();
+        int shmemPages = shmemPages(bounds);
         long pages = bounds.pages() + bounds.slots() + shmemPages;
         // A slot has tags only while a swap entry refers to it, and each PTE or shmem page holds at most one entry.
         int slotsWithTags = Math.min(bounds.slots(), ptes + shmemPages);
@@ -104,10 +107,15 @@ public final class ReplayCost {
     /** The number of state elements in one state of a machine with these sizes. */
     static long stateElements(Bounds bounds) {
         long ptes = (long) bounds.mms() * bounds.vas();
-        // Each page and slot counts once for itself, and once for each of its tags (one per granule).
-        long pagesAndSlots = (long) (bounds.pages() + bounds.slots()) * (bounds.granules() + 1);
-        int shmemPages = bounds.offsets();
-        return ptes + pagesAndSlots + shmemPages;
+        int tagsPerPage = bounds.granules();
+        long pagesAndSlots = bounds.pages() + bounds.slots();
+        long tags = pagesAndSlots * tagsPerPage;
+        return ptes + pagesAndSlots + tags + shmemPages(bounds);
+    }
+
+    /** The machine has one shmem file, with a page at each offset. */
+    private static int shmemPages(Bounds bounds) {
+        return bounds.offsets();
     }
 
     /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
@@ -133,10 +141,11 @@ public final class ReplayCost {
         return ptes + bounds.pages() + bounds.slots() + rowsForTags;
     }
 
-    private static @Nullable String messageIfOverLimit(long found, String unit, long max, Counterexample cex) {
-        return found <= max
-                ? null
-                : "found " + found + " " + unit + " (steps " + cex.steps().size() + ", state elements "
-                        + stateElements(cex.bounds()) + "), expected at most " + max;
+    private static @Nullable String messageIfOverLimit(long cost, String unit, long limit, Counterexample cex) {
+        if (cost <= limit) {
+            return null;
+        }
+        return "found " + cost + " " + unit + " (steps " + cex.steps().size() + ", state elements "
+                + stateElements(cex.bounds()) + "), expected at most " + limit;
     }
 }

@@ -53,10 +53,10 @@ public final class StepReader {
             if (description.isEmpty() && text.text().isBlank()) {
                 throw text.unexpected("a description");
             }
-            if (CexTextRules.length(text.text()) > CexLimits.MAX_DESCRIPTION_LENGTH) {
-                throw text.unexpected(
-                        "a description of " + CexTextRules.length(text.text()) + " characters",
-                        "at most " + CexLimits.MAX_DESCRIPTION_LENGTH);
+            int length = CexTextRules.length(text.text());
+            if (length > CexLimits.MAX_DESCRIPTION_LENGTH) {
+                String found = "a description of " + length + " characters";
+                throw text.unexpected(found, /* expected= */ "at most " + CexLimits.MAX_DESCRIPTION_LENGTH);
             }
             description.add(text.text());
         } while (lines.nextStartsWith("#"));
@@ -92,7 +92,8 @@ public final class StepReader {
         if (converted.equals(line)) {
             return step;
         }
-        // The converted step still needs a correction, which depends on the state that the earlier steps have left.
+        // The old syntax said at which page of a folio the saving of tags fails. The new syntax says at which
+        // allocation, and only tagged pages allocate. The earlier steps tell which pages are tagged.
         List<Op> earlierOps = earlierSteps.stream().map(Step::op).toList();
         return new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlierOps), step.result());
     }
@@ -125,10 +126,11 @@ public final class StepReader {
         OpKind kind = parseOpKind(words.next());
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
-        for (OpKind.Arg arg : kind.args()) {
+        for (int index = 0; index < keys.size(); index++) {
+            OpKind.Arg arg = kind.args().get(index);
             boolean isRequired = arg.defaultValue() == null;
             if (isRequired || words.nextHasKey(arg.name())) {
-                Word value = words.nextValue(keys, /* index= */ values.size());
+                Word value = words.nextValue(keys, index);
                 values.add(legalValuesOf(arg).read(value));
             } else {
                 values.add(arg.defaultValue());

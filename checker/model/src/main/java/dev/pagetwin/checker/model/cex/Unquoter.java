@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.cex;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -16,9 +17,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * &gt; design   mte
  * </pre>
  *
- * <p>The third line lacks the quote prefix {@code "> "}, so it is a reply, and is skipped. The other lines lose their
- * prefix. After the field "title" the field "design" is due, so "clears VM_MTE" must be the second half of a line that
- * a mail program has wrapped. That half gets indented, so that the parser joins it to the first half.
+ * <p>becomes:
+ *
+ * <pre>
+ * title    mprotect without PROT_MTE
+ *          clears VM_MTE
+ * design   mte
+ * </pre>
+ *
+ * <p>"Are you sure?" is not quoted, so it is a reply, and is dropped. The fields of a file come in a fixed order, and
+ * "clears" is not the name of the next field. So a mail program has wrapped that line. Its second half gets indented,
+ * because the parser joins an indented line to the line before it.
  */
 final class Unquoter {
     /**
@@ -45,7 +54,7 @@ final class Unquoter {
         for (int i = 0; i < lines.length; i++) {
             Matcher firstLine = FIRST_LINE.matcher(lines[i]);
             if (firstLine.matches()) {
-                String quote = String.valueOf(firstLine.group(1));
+                String quote = Objects.requireNonNull(firstLine.group(1));
                 return LineCursor.of(file, new Unquoter(quote).unquoteFrom(lines, i));
             }
         }
@@ -71,11 +80,12 @@ final class Unquoter {
         if (text.isEmpty()) {
             return;
         }
-        if (rows.isEmpty() || position.isStartOfLine(text)) {
+        boolean isSecondHalf = !rows.isEmpty() && !position.isStartOfLine(text);
+        if (isSecondHalf) {
+            addSecondHalf(text, lineNumber, quoteOfLine.length());
+        } else {
             rows.add(new LineCursor.Row(text, lineNumber, /* charactersCut= */ quoteOfLine.length()));
             position.advancePast(text);
-        } else {
-            addSecondHalf(text, lineNumber, quoteOfLine.length());
         }
     }
 
@@ -90,10 +100,10 @@ final class Unquoter {
     private void addSecondHalf(String text, int lineNumber, int quoteLength) {
         String unindented = text.stripLeading();
         String prefix = position.continuationPrefix(unindented);
-        // To name the right column of the email in an error, the parser needs the net number of characters cut.
-        int indentation = text.length() - unindented.length();
-        int charactersCut = quoteLength + indentation - prefix.length();
-        rows.add(new LineCursor.Row(prefix + unindented, lineNumber, charactersCut));
+        // An error must name a column of the email. So tell the parser how far the text has moved to the left.
+        int removed = quoteLength + text.length() - unindented.length();
+        int added = prefix.length();
+        rows.add(new LineCursor.Row(prefix + unindented, lineNumber, /* charactersCut= */ removed - added));
     }
 
     /** The sections of a file. Each ends with a line {@code ---}. {@link CexParser} shows an example. */
@@ -102,13 +112,22 @@ final class Unquoter {
         HEADER,
         /** A description in "#" lines, and then the numbered steps. */
         STEPS,
-        /** More fields, and an indented table. */
+        /** More fields, and a table of the differences between the two models. */
         FOOTER,
         PAST_END
     }
 
     /** How far we are in the counterexample, and therefore how its next line can begin. */
     private static final class Position {
+        /** The indentation of a row of the footer's table. */
+        private static final String TABLE_INDENTATION = "  ";
+
+        /** The parser joins a line with this indentation to the line before it, as more of the same text. */
+        private static final String SAME_TEXT_INDENTATION = " ".repeat(CexLimits.FIELD_NAME_WIDTH);
+
+        /** The parser joins a line with this indentation to the line before it, as the next column of the table. */
+        private static final String NEXT_COLUMN_INDENTATION = CexLimits.COLUMN_INDENTATION;
+
         private Section section = Section.HEADER;
 
         /** The fields that are still to come, in order. */
@@ -122,14 +141,19 @@ final class Unquoter {
 
         /** Whether the text starts a line of the original file, and is not the second half of a wrapped line. */
         boolean isStartOfLine(String text) {
-            String smallestIndentation = section == Section.FOOTER ? "  " : CexLimits.COLUMN_INDENTATION;
-            if (text.startsWith(smallestIndentation) || text.equals(CexPrinter.SECTION_SEPARATOR)) {
+            if (isIndentedByPrinter(text) || text.equals(CexPrinter.SECTION_SEPARATOR)) {
                 return true;
             }
             if (section == Section.STEPS) {
                 return startsNextStep(text) || text.startsWith("#");
             }
-            return startsNextField(text) || skipsHarmField(text);
+            return startsNextField(text) || startsWhyInsteadOfHarm(text);
+        }
+
+        /** {@link CexPrinter} indents the rows of the table, and the rest of a line that it has wrapped itself. */
+        private boolean isIndentedByPrinter(String text) {
+            boolean isTableRow = section == Section.FOOTER && text.startsWith(TABLE_INDENTATION);
+            return isTableRow || text.startsWith(NEXT_COLUMN_INDENTATION) || text.startsWith(SAME_TEXT_INDENTATION);
         }
 
         /** Moves past a line of the original file. */
@@ -140,8 +164,9 @@ final class Unquoter {
                 if (startsNextStep(text)) {
                     nextStepNumber++;
                 }
-            } else if (skipsHarmField(text)) {
-                remainingFields.removeAll(List.of("harm", "why"));
+            } else if (startsWhyInsteadOfHarm(text)) {
+                remainingFields.remove("harm");
+                remainingFields.remove("why");
             } else if (startsNextField(text)) {
                 remainingFields.remove(0);
             }
@@ -155,9 +180,10 @@ final class Unquoter {
             return !remainingFields.isEmpty() && text.startsWith(remainingFields.get(0) + " ");
         }
 
-        /** The field "harm" is optional. Without it, the field "why" comes next. */
-        private boolean skipsHarmField(String text) {
-            return remainingFields.indexOf("harm") == 0 && text.startsWith("why ");
+        /** The last two fields are "harm" and "why", and a file may leave out "harm". */
+        private boolean startsWhyInsteadOfHarm(String text) {
+            boolean isHarmNext = !remainingFields.isEmpty() && remainingFields.get(0).equals("harm");
+            return isHarmNext && text.startsWith("why ");
         }
 
         /** What to put before the second half of a wrapped line, so that the parser reads it as a continuation. */
@@ -166,10 +192,9 @@ final class Unquoter {
             if (isInDescription) {
                 return "# ";
             }
-            // The footer's table has lines such as "  page p0 / tags   spec 1   impl 0". If such a line was wrapped
-            // between its columns, a smaller indentation tells the parser that a new column starts.
+            // A row of the table looks like "  page p0 / tags   spec 1   impl 0". Was it wrapped between two columns?
             boolean startsColumn = section == Section.FOOTER && secondHalf.matches("(spec|impl) .*");
-            return startsColumn ? CexLimits.COLUMN_INDENTATION : " ".repeat(CexLimits.FIELD_NAME_WIDTH);
+            return startsColumn ? NEXT_COLUMN_INDENTATION : SAME_TEXT_INDENTATION;
         }
     }
 }

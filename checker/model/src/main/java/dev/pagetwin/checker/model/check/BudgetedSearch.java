@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RandomSearch.FailingRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.FailureClass;
@@ -17,12 +18,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs the random search of a {@link RandomCheck} until it finds a new failure, or has spent its budget of steps or
- * time. In two cases it then goes on for a few thousand steps, which is called an <em>extension</em>:
+ * time. A failure is <em>new</em> unless the user already knows it, for example from a baseline file.
+ *
+ * <p>In two cases the search then goes on for a few thousand steps, which is called an <em>extension</em>:
  *
  * <ul>
  *   <li>Nothing has failed, but something is still untested, such as an operation that never ran.
@@ -36,15 +40,18 @@ final class BudgetedSearch {
     /** The most extensions that may be spent on what is still untested. */
     private static final int MAX_EXTENSIONS = 60;
 
+    /** The label of this search in the report's chart of steps over time. */
+    private static final String CHART_LABEL = "all presets";
+
     /** Says which kind of random run comes when. */
     private final RunSchedule schedule;
 
     private final RandomSearch search;
 
     /** Tells what the search has not tested yet. */
-    private final SearchGaps gaps;
+    private final SearchGaps untested;
 
-    /** The failures that the user already knows. The search notes them here, and goes on. */
+    /** Tells known failures from new ones, and collects the known failures that occur, for the report. */
     private final KnownFailureLog knownFailures;
 
     /** The budget, the seed, the signal to stop and the progress display. */
@@ -75,31 +82,29 @@ final class BudgetedSearch {
             RunContext context) {
         this.schedule = schedule;
         this.search = search;
-        this.gaps = new SearchGaps(search, testsUserDesign);
+        this.untested = new SearchGaps(search, testsUserDesign);
         this.knownFailures = knownFailures;
         this.context = context;
         this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), schedule.defaultSteps());
     }
 
     /** Returns the first new failure, or null. */
-    RandomSearch.@Nullable FailingRun run() {
+    @Nullable
+    FailingRun run() {
         Duration time = context.budget().time();
-        RandomSearch.FailingRun found =
-                searchForNewFailure(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time));
-        while (found == null && mayExtend() && gaps.hasGap()) {
-            found = extendToCloseGaps();
+        FailingRun found = searchForNewFailure(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time));
+        while (found == null && mayExtend() && untested.hasGap()) {
+            found = extendForUntested();
         }
         if (found == null || hasClearCause(found)) {
             return found;
         }
-        RandomSearch.FailingRun clearer = extendToFindClearCause();
+        FailingRun clearer = extendToFindClearCause();
         return clearer == null ? found : clearer;
     }
 
-    private RandomSearch.@Nullable FailingRun searchForNewFailure(Limit limit) {
-        // The search stops at a new failure, so it passes only the known failures to the listener.
-        search.setUnwantedFailureListener(knownFailures::add);
-        return continueSearch(limit, knownFailures::isNew);
+    private @Nullable FailingRun searchForNewFailure(Limit limit) {
+        return continueSearch(limit, /* stopsAt= */ knownFailures::isNew, /* onOtherFailure= */ knownFailures::add);
     }
 
     /** A budget that the user has given with {@code --steps} is not extended for what is untested. */
@@ -114,42 +119,49 @@ final class BudgetedSearch {
      * Runs one extension, so that an unlucky seed or a slow host leaves nothing untested. If some <em>presets</em>
      * (named machine configurations) enable an operation that never ran, the extension searches only those.
      */
-    private RandomSearch.@Nullable FailingRun extendToCloseGaps() {
+    private @Nullable FailingRun extendForUntested() {
         extraSteps += STEPS_PER_EXTENSION;
-        List<Preset> presets = gaps.presetsForMissingOperations(schedule.presets());
+        List<Preset> presets = untested.presetsForMissingOperations(schedule.presets());
         return presets.isEmpty() ? searchForNewFailure(Limit.ofSteps(STEPS_PER_EXTENSION)) : searchOnly(presets);
     }
 
     /** Runs a separate search of these presets, and adds what it has tested to the totals of the main search. */
-    private RandomSearch.@Nullable FailingRun searchOnly(List<Preset> presets) {
-        RandomSearch separate = new RandomSearch(schedule.forOtherPresetsWithoutReplays(presets), BatchWorkers.threads(1));
+    private @Nullable FailingRun searchOnly(List<Preset> presets) {
+        // The main search has already replayed the saved counterexamples.
+        RandomSearch separate =
+                new RandomSearch(schedule.forOtherPresetsWithoutReplays(presets), BatchWorkers.threads(1));
         separate.setUnwantedFailureListener(knownFailures::add);
         long seedOfExtension = context.seed() + extraSteps;
         Limit limit = Limit.ofSteps(STEPS_PER_EXTENSION).withStopSignal(context.stop());
-        RandomSearch.FailingRun found = separate.run(seedOfExtension, limit, progress(), knownFailures::isNew);
+        FailingRun found = separate.run(seedOfExtension, limit, progress(), knownFailures::isNew);
         search.addTotalsOf(separate);
         return found;
     }
 
-    private RandomSearch.@Nullable FailingRun extendToFindClearCause() {
-        // This search also skips new failures, if they have no clear cause. They must not be noted as known.
-        search.setUnwantedFailureListener(failure -> {});
-        return continueSearch(
-                Limit.ofSteps(STEPS_PER_EXTENSION), failure -> hasClearCause(failure) && knownFailures.isNew(failure));
+    /** Looks for a new failure with a clear cause, and ignores all other failures. */
+    private @Nullable FailingRun extendToFindClearCause() {
+        Predicate<FailingRun> isClearAndNew = failure -> hasClearCause(failure) && knownFailures.isNew(failure);
+        Consumer<FailingRun> ignore = failure -> {};
+        return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), isClearAndNew, ignore);
     }
 
-    /** Whether a failure violates a named property, or is a crash of the design. */
-    private static boolean hasClearCause(RandomSearch.FailingRun found) {
-        return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
+    private static boolean hasClearCause(FailingRun found) {
+        List<String> violatedProperties = found.divergence().broken();
+        return !violatedProperties.isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
     /**
-     * Continues the search up to a limit, or until the user interrupts it. Returns the first failure that is wanted, or
-     * null.
+     * Continues the search up to a limit, or until the user interrupts it.
+     *
+     * @param stopsAt tells which failures end the search
+     * @param onOtherFailure gets each failure that does not end the search
+     * @return the failure that has ended the search, or null
      */
-    private RandomSearch.@Nullable FailingRun continueSearch(Limit limit, Predicate<RandomSearch.FailingRun> wanted) {
+    private @Nullable FailingRun continueSearch(
+            Limit limit, Predicate<FailingRun> stopsAt, Consumer<FailingRun> onOtherFailure) {
+        search.setUnwantedFailureListener(onOtherFailure);
         try {
-            return search.run(context.seed(), limit.withStopSignal(context.stop()), progress(), wanted);
+            return search.run(context.seed(), limit.withStopSignal(context.stop()), progress(), stopsAt);
         } catch (UncheckedIOException e) {
             throw new BadInput("check: cannot continue, " + Output.reason(Objects.requireNonNull(e.getCause())));
         }
@@ -163,8 +175,7 @@ final class BudgetedSearch {
 
     private void showProgress(String activity) {
         long steps = search.coverage().steps();
-        // The text is the sample's label in the HTML report.
-        throughput.recordSample("all presets", steps);
+        throughput.recordSample(CHART_LABEL, steps);
         String text = steps == 0 ? activity : Phrases.count(steps, "random step");
         Duration time = context.budget().time();
         if (time == null) {

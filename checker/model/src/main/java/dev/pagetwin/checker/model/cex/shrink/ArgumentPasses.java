@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * offers edited runs to {@link BestRun}, and returns whether any was accepted.
  *
  * <p>{@link BestRun} accepts a run if it is simpler and has the same failure. That can happen in the middle of a loop,
- * and the accepted run may be shorter. So before each edit, a pass checks {@link #stepHasArgument} again.
+ * and the accepted run may have other steps. So before each edit, a pass asks {@link #canChange} again.
  */
 final class ArgumentPasses {
     /** How many of an argument's simplest values are tried. */
@@ -87,23 +87,37 @@ final class ArgumentPasses {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             for (OpKind.Arg arg : argumentsOfStep(best, i)) {
-                for (@Nullable Object value : alternatives(best, i, arg)) {
-                    if (!SimplicityRanking.isId(arg) && canChange(best, i, arg)) {
-                        Object current = arg.of(best.step(i));
-                        accepted |= best.offer(replaced(best.ops(), arg, current, value));
-                    }
+                if (!SimplicityRanking.isId(arg)) {
+                    accepted |= changeThisValueInAllSteps(best, i, arg);
                 }
             }
         }
         return accepted;
     }
 
+    /** Takes the value of one step's argument, and tries its alternatives in all steps that have that value. */
+    private boolean changeThisValueInAllSteps(BestRun best, int index, OpKind.Arg arg) {
+        boolean accepted = false;
+        for (@Nullable Object value : alternatives(best, index, arg)) {
+            if (canChange(best, index, arg)) {
+                Object current = arg.of(best.step(index));
+                accepted |= best.offer(withValueReplaced(best.ops(), arg, current, value));
+            }
+        }
+        return accepted;
+    }
+
     /** Replaces {@code from} with {@code to} in every argument that has the name and type of {@code target}. */
-    private static List<Op> replaced(List<Op> ops, OpKind.Arg target, @Nullable Object from, @Nullable Object to) {
-        return ops.stream()
-                .map(op -> StepEdits.mapArguments(
-                        op, (arg, old) -> hasSameNameAndType(arg, target) && Objects.equals(old, from) ? to : old))
-                .toList();
+    private static List<Op> withValueReplaced(
+            List<Op> ops, OpKind.Arg target, @Nullable Object from, @Nullable Object to) {
+        List<Op> changed = new ArrayList<>();
+        for (Op op : ops) {
+            changed.add(StepEdits.mapArguments(op, (arg, old) -> {
+                boolean matches = hasSameNameAndType(arg, target) && Objects.equals(old, from);
+                return matches ? to : old;
+            }));
+        }
+        return List.copyOf(changed);
     }
 
     private static boolean hasSameNameAndType(OpKind.Arg a, OpKind.Arg b) {
@@ -113,7 +127,8 @@ final class ArgumentPasses {
     /**
      * The other values to try for an argument, simplest first. The <em>rank</em> of a value is its position among the
      * argument's values, from 0 for the simplest. If the current value has rank 100, the result has the ranks 0 to 15,
-     * 50 and 99. A value of higher rank can help too, if it makes later steps needless.
+     * 50 and 99. If it has rank 2, the result still goes up to rank 15: a less simple value may make other steps
+     * needless, and a shorter run is always simpler.
      */
     List<@Nullable Object> alternatives(BestRun best, int index, OpKind.Arg arg) {
         List<@Nullable Object> valuesByRank = simplicity.valuesSimplestFirst(arg);

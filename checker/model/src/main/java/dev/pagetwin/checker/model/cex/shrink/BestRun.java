@@ -9,14 +9,16 @@ import java.util.List;
  *
  * <p>The minimiser edits the steps of this run, and {@link #offer offers} the result as a <em>candidate</em>. The
  * candidate becomes the best run if it has the same failure and a smaller {@link RunComplexity}, for example fewer
- * steps. Late in its work, the minimiser adds two more criteria: {@link #avoidRareCalls} and
- * {@link #avoidOverlappingCalls}.
+ * steps.
+ *
+ * <p>Once the run is nearly minimal, the minimiser also polishes its system calls, each of which can take several
+ * steps. It replaces calls that few programs make (see {@link RareCalls}), and separates calls that overlap.
  */
 final class BestRun {
     /** A run with at most this many steps is short enough for the edits that take quadratic time. */
     private static final int MAX_SHORT_LENGTH = 40;
 
-    /** Runs the candidates within the budget, and skips those that were refused before. */
+    /** Runs the candidates within the budget. Skips those that have been tried in vain before. */
     private final CandidateRunner runner;
 
     /** Rates how simple steps are, for the {@link RunComplexity}. */
@@ -45,6 +47,7 @@ final class BestRun {
         this.simplicity = simplicity;
         this.run = runner.runOriginal(ops);
         this.complexity = RunComplexity.of(run.ops(), simplicity, countsOverlappingCalls);
+        // The first improvement: drop the steps that have no effect.
         adopt(runner.dropRejectedSteps(run));
     }
 
@@ -75,15 +78,33 @@ final class BestRun {
         return isSimpler && !hasMoreRareCalls;
     }
 
+    private void adopt(Run better) {
+        run = better;
+        complexity = complexityOf(better.ops());
+    }
+
+    private RunComplexity complexityOf(List<Op> steps) {
+        return RunComplexity.of(steps, simplicity, countsOverlappingCalls);
+    }
+
     /** Offers the best run with another step at this index. */
     boolean offerWithStepReplaced(int index, Op step) {
         return offer(StepEdits.with(ops(), index, step));
     }
 
+    // ---- rare calls
+
+    /** From now on, {@link #offer} accepts no candidate that has more {@link RareCalls} than the best run. */
+    void avoidRareCalls() {
+        avoidsRareCalls = true;
+        // The caller goes on to offerWithFewerRareCalls(). A candidate that was too long for offer() may do there.
+        runner.forgetRefusals();
+    }
+
     /**
-     * Like {@link #offer}, but accepts a candidate for having fewer {@linkplain #avoidRareCalls rare calls}, even if it
-     * is longer. One system call can take several steps. The candidate may have up to {@code maxSteps} steps, but no
-     * more system calls than the best run.
+     * Makes the candidate the best run if it has the same failure, fewer {@link RareCalls}, and no more calls in all.
+     * Returns whether it did. Unlike {@link #offer}, this can make the run longer, up to {@code maxSteps}, because the
+     * call that replaces a rare call may take more steps.
      */
     boolean offerWithFewerRareCalls(List<Op> candidate, int maxSteps) {
         Run failing = runner.runIfSameFailure(candidate);
@@ -99,7 +120,7 @@ final class BestRun {
             return false;
         }
         adopt(cleaned);
-        // The best run may have grown, so a candidate that was refused as too long may now be better.
+        // The best run may have grown, so a candidate that was too long before may now be better.
         runner.forgetRefusals();
         return true;
     }
@@ -108,24 +129,7 @@ final class BestRun {
         return simplicity.groupIntoCalls(steps).count();
     }
 
-    private void adopt(Run better) {
-        run = better;
-        complexity = complexityOf(better.ops());
-    }
-
-    private RunComplexity complexityOf(List<Op> steps) {
-        return RunComplexity.of(steps, simplicity, countsOverlappingCalls);
-    }
-
-    /**
-     * From now on, a candidate is refused if it has more <em>rare calls</em> than the best run. These are system calls
-     * that few programs make. A reader would wrongly blame such a call for the bug: see {@link RareCalls}.
-     */
-    void avoidRareCalls() {
-        avoidsRareCalls = true;
-        // offerWithFewerRareCalls() may accept a candidate that offer() has refused as too long.
-        runner.forgetRefusals();
-    }
+    // ---- overlapping calls
 
     /**
      * From now on, overlapping calls count in the complexity. Two calls overlap if one starts before the other has
@@ -141,6 +145,8 @@ final class BestRun {
     boolean hasOverlappingCalls() {
         return complexity.overlaps() > 0;
     }
+
+    // ---- queries
 
     List<Op> ops() {
         return run.ops();

@@ -13,8 +13,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Holds the smallest failing run that the {@link SizeShrinker} has found so far. Each edit of that run yields a
- * <em>candidate</em>, which {@link #offer} runs and adopts if it still has the same failure.
+ * Holds the smallest failing run that the {@link SizeShrinker} has found so far. That is a {@link SizedRun}: the steps
+ * together with the sizes of their machine, since both get shrunk. Each edit of that run yields a <em>candidate</em>,
+ * which {@link #offer} runs and adopts if it still has the same failure.
  *
  * <p>Running a candidate uses up some of a budget of work. The budget is renewed whenever the best run has become
  * clearly smaller. The <em>size</em> of a run is its number of steps times the number of PTEs, frames, swap slots and
@@ -22,13 +23,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class BestSizedRun {
     /**
-     * The budget is renewed once the size has fallen by a fifth. So the number of renewals grows only with the
+     * The budget is renewed once the size has fallen by this much. So the number of renewals grows only with the
      * logarithm of the size.
      */
-    private static final int REQUIRED_GAIN_DIVISOR = 5;
+    private static final int REQUIRED_GAIN_PERCENT = 20;
 
-    /** The number of final steps of a candidate that get every check. The steps before them get only quick checks. */
-    private static final int THOROUGH_STEPS = 4;
+    /** Comparing the whole states of the two models is slow. So that is done only in a candidate's last few steps. */
+    private static final int LAST_STEPS_COMPARED = 4;
 
     /** The implementation under test. */
     private final Design design;
@@ -100,7 +101,7 @@ final class BestSizedRun {
         }
         best = new SizedRun(candidate.bounds(), withoutRejectedSteps(candidate.bounds(), run));
         adoptions++;
-        long requiredGain = sizeAtLastProgress / REQUIRED_GAIN_DIVISOR;
+        long requiredGain = sizeAtLastProgress * REQUIRED_GAIN_PERCENT / 100;
         boolean isClearlySmaller = sizeOf(best) < sizeAtLastProgress - requiredGain;
         if (isClearlySmaller) {
             sizeAtLastProgress = sizeOf(best);
@@ -130,10 +131,10 @@ final class BestSizedRun {
             return null;
         }
 
-        int quicklyCheckedSteps = Math.max(0, ops.size() - THOROUGH_STEPS);
-        budget.charge(candidate.bounds(), ops.size(), quicklyCheckedSteps);
+        int uncomparedSteps = Math.max(0, ops.size() - LAST_STEPS_COMPARED);
+        budget.charge(candidate.bounds(), ops.size(), uncomparedSteps);
         try {
-            Run run = Run.of(candidate.bounds(), design, compare, ops, quicklyCheckedSteps);
+            Run run = Run.of(candidate.bounds(), design, compare, ops, uncomparedSteps);
             return hasWantedFailure(candidate.bounds(), run) ? run : null;
         } catch (BadInput e) {
             // The implementation does not boot at this size, so the failure cannot be shown there.

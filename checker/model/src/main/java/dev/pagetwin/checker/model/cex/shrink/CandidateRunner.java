@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs lists of steps for {@link BestRun}, and tells whether they have the failure that is being shrunk. Such a list is
- * a <em>candidate</em>. Each run is one <em>trial</em>, and the budget limits the number of trials.
+ * a <em>candidate</em>. The budget limits how many of them are tried.
  */
 final class CandidateRunner {
     /** Longer candidates are not remembered, so that long runs do not fill the memory. */
@@ -23,10 +23,11 @@ final class CandidateRunner {
     private final FailureIdentity wantedFailure;
     private final ShrinkBudget budget;
 
-    /** Candidates that were not accepted, so that they are not run again. */
-    private final Set<List<Op>> refused = new HashSet<>();
+    /** Candidates that have been tried in vain, and are not run again. */
+    private final Set<List<Op>> candidatesToSkip = new HashSet<>();
 
-    private long trials;
+    /** How often {@link #trial} has been run. */
+    private long trialCount;
     private boolean isOutOfBudget;
 
     CandidateRunner(Trial trial, FailureIdentity wantedFailure, ShrinkBudget budget) {
@@ -37,7 +38,7 @@ final class CandidateRunner {
 
     /** Runs the steps that are to be shrunk. They must have the wanted failure. */
     Run runOriginal(List<Op> ops) {
-        trials++;
+        trialCount++;
         Run run = trial.run(ops);
         if (!wantedFailure.matches(run.divergence())) {
             throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
@@ -48,14 +49,14 @@ final class CandidateRunner {
     /** Returns the candidate's run if it has the wanted failure. Otherwise, or without budget, returns null. */
     @Nullable
     Run runIfSameFailure(List<Op> candidate) {
-        if (isOutOfBudget || refused.contains(candidate)) {
+        if (isOutOfBudget || candidatesToSkip.contains(candidate)) {
             return null;
         }
-        if (trials == budget.trials() || budget.stop().shouldStop()) {
+        if (trialCount == budget.trials() || budget.stop().shouldStop()) {
             isOutOfBudget = true;
             return null;
         }
-        trials++;
+        trialCount++;
         Run found = trial.run(candidate);
         if (wantedFailure.matches(found.divergence())) {
             return found;
@@ -96,16 +97,16 @@ final class CandidateRunner {
     /** Keeps a candidate from being run again, until {@link #forgetRefusals}. */
     void rememberAsRefused(List<Op> candidate) {
         if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
-            refused.add(List.copyOf(candidate));
+            candidatesToSkip.add(List.copyOf(candidate));
         }
     }
 
     void forgetRefusals() {
-        refused.clear();
+        candidatesToSkip.clear();
     }
 
     long trials() {
-        return trials;
+        return trialCount;
     }
 
     boolean isOutOfBudget() {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -11,18 +12,18 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrinks a failing run by inserting a new step, or by replacing one or two steps with a new step. The new step may
- * reach the failure in another way, so that other steps can be dropped. It is tried only where the specification allows
- * it.
+ * Shrinks a failing run by inserting a new step, or by replacing one or two steps with a new step. The new step is
+ * tried only where the specification allows it. Even an insertion can shorten the run: the run may then fail earlier,
+ * or the specification may reject some later steps, which are then dropped.
  *
  * <p>Each edited run is offered to {@link BestRun}, which accepts it if it is simpler and has the same failure. The
  * methods return whether any run was accepted.
  */
 final class InsertionPass {
-    /** When a step is inserted, an argument such as a length or a tag gets only its simplest value. */
+    /** How many values are tried for a length, a tag or a flag of an inserted step: only the simplest. */
     private static final int VALUES_FOR_INSERTION = 1;
 
-    /** When a step replaces two others, such an argument gets two values. That covers both values of a boolean. */
+    /** The same for a step that replaces two others. Two values cover both settings of a flag. */
     private static final int VALUES_FOR_PAIR = 2;
 
     private final Bounds bounds;
@@ -59,7 +60,7 @@ final class InsertionPass {
             for (Op op : before) {
                 machine = op.apply(machine).machine();
             }
-            for (Op op : candidateSteps(ops, VALUES_FOR_PAIR)) {
+            for (Op op : stepsToTry(ops, VALUES_FOR_PAIR)) {
                 if (isAllowed(op, machine)) {
                     List<Op> candidate = new ArrayList<>(before);
                     candidate.add(op);
@@ -73,13 +74,14 @@ final class InsertionPass {
 
     /** Whether the specification allows a step in this state. */
     private static boolean isAllowed(Op op, Machine machine) {
-        return op.guard(machine) == null;
+        Rejection rejection = op.guard(machine);
+        return rejection == null;
     }
 
     /** Tries each new step at each position of {@code ops}. */
     private boolean tryInsertions(BestRun best, List<Op> ops) {
         boolean accepted = false;
-        List<Op> newSteps = candidateSteps(best.ops(), VALUES_FOR_INSERTION);
+        List<Op> newSteps = stepsToTry(best.ops(), VALUES_FOR_INSERTION);
         // The specification's state just before the position.
         Machine machine = Machine.boot(bounds);
         for (int position = 0; position <= ops.size() && !best.isOutOfBudget(); position++) {
@@ -101,15 +103,15 @@ final class InsertionPass {
      * Lists the steps to try. An argument that names an object, such as a process or a frame, gets each such object
      * that {@code ops} use. Any other argument gets its {@code valuesPerArgument} simplest values.
      */
-    private List<Op> candidateSteps(List<Op> ops, int valuesPerArgument) {
+    private List<Op> stepsToTry(List<Op> ops, int valuesPerArgument) {
         List<Id> ids = StepEdits.idsUsedBy(ops);
-        List<Op> candidates = new ArrayList<>();
+        List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
             for (List<@Nullable Object> arguments : argumentCombinations(kind, ids, valuesPerArgument)) {
-                candidates.add(kind.make(arguments));
+                steps.add(kind.make(arguments));
             }
         }
-        return candidates;
+        return steps;
     }
 
     /** The Cartesian product of the values of an operation's arguments. Each inner list has one value per argument. */

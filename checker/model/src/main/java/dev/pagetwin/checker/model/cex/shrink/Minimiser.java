@@ -12,8 +12,7 @@ import java.util.List;
  *   <li>Run the cheap passes until none makes progress.
  *   <li>Try the expensive passes. If none helps, replace a rare system call by munmap or exit ({@link RareCalls}).
  *       After any progress, go back to 1.
- *   <li>A system call can take several steps. Reorder the steps so that different calls interleave as little as the
- *       failure allows.
+ *   <li>Reorder the steps so that the steps of different system calls interleave as little as the failure allows.
  * </ol>
  *
  * <p>The result is deterministic. Shrinking it again changes nothing, unless the budget ran out.
@@ -66,11 +65,11 @@ public final class Minimiser {
                 RenumberingPasses::mergeOrExchangeIdsInRanges,
                 insertion::run,
                 new CombinedEditsPass(arguments)::run);
-        RareCalls commonCalls = new RareCalls(bounds, simplicity);
+        RareCalls rareCalls = new RareCalls(bounds, simplicity);
         boolean madeProgress = true;
         while (madeProgress && !best.isOutOfBudget()) {
             madeProgress =
-                    runEach(cheap, best) || runUntilProgress(expensive, best) || commonCalls.replaceOne(best, maxSteps);
+                    runEach(cheap, best) || runUntilProgress(expensive, best) || rareCalls.replaceOne(best, maxSteps);
         }
         // This comes last, because the edits above often need overlapping calls on their way to a shorter run.
         separateOverlappingCalls(best, reordering, insertion);
@@ -79,10 +78,8 @@ public final class Minimiser {
 
     /** Reorders the steps so that, as far as the failure allows, each call ends before the next call begins. */
     private static void separateOverlappingCalls(BestRun best, ReorderingPasses reordering, InsertionPass insertion) {
-        List<ShrinkPass> passes = List.of(
-                reordering::moveWholeCalls, ReorderingPasses::moveSingleSteps, RenumberingPasses::renumberByFirstUse);
         if (!best.isShort()) {
-            // These passes are too slow for a long run.
+            // The passes below are too slow for a long run.
             return;
         }
         // From here on, a run with fewer overlapping calls counts as simpler.
@@ -90,6 +87,8 @@ public final class Minimiser {
         if (!best.hasOverlappingCalls()) {
             return;
         }
+        List<ShrinkPass> passes = List.of(
+                reordering::moveWholeCalls, ReorderingPasses::moveSingleSteps, RenumberingPasses::renumberByFirstUse);
         boolean madeProgress = true;
         while (madeProgress && !best.isOutOfBudget()) {
             madeProgress = runEach(passes, best) || (best.hasOverlappingCalls() && insertion.run(best));

@@ -21,6 +21,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Simplifies a failing run by replacing a rare system call with munmap or exit, even if the run gets longer. This keeps
@@ -84,15 +85,24 @@ final class RareCalls {
         return false;
     }
 
-    /** Removes the call to which a step belongs, and tries each munmap and exit in its place. */
+    /**
+     * Removes the call to which a step belongs, and tries each munmap and exit in its place. The steps of the call may
+     * be scattered, like the X in [a, X, b, X, c]. The new call N is then tried at each position from the last X back
+     * to the first: [a, b, N, c], and then [a, N, b, c].
+     */
     private boolean replace(BestRun best, int rareStep, int maxSteps) {
-        List<Id> ids = StepEdits.idsUsedBy(best.ops());
-        Remainder remainder = withoutCallOf(rareStep, best.ops());
-        for (int position = remainder.lastGap(); position >= remainder.firstGap(); position--) {
-            Machine machine = stateAfter(remainder.steps().subList(0, position));
-            for (List<Op> unmapping : unmappingCalls(machine, ids)) {
-                List<Op> candidate = new ArrayList<>(remainder.steps());
-                candidate.addAll(position, unmapping);
+        List<Op> ops = best.ops();
+        List<Id> ids = StepEdits.idsUsedBy(ops);
+        List<Integer> rareCall = stepsOfSameCall(rareStep, ops);
+        List<Op> otherSteps = withoutStepsAt(rareCall, ops);
+        int firstPosition = rareCall.get(0);
+        int lastStep = rareCall.get(rareCall.size() - 1);
+        int otherStepsInsideCall = lastStep - firstPosition + 1 - rareCall.size();
+        for (int position = firstPosition + otherStepsInsideCall; position >= firstPosition; position--) {
+            Machine machine = stateAfter(otherSteps.subList(0, position));
+            for (UnmappingCall newCall : possibleMunmapsAndExits(machine, ids)) {
+                List<Op> candidate = new ArrayList<>(otherSteps);
+                candidate.addAll(position, withZaps(newCall, machine));
                 if (best.offerWithFewerRareCalls(candidate, maxSteps)) {
                     return true;
                 }
@@ -101,27 +111,21 @@ final class RareCalls {
         return false;
     }
 
-    /**
-     * The steps that remain when a call is removed, and the indices at which its first and its last step were taken
-     * out. For example, removing the steps X of a call from [a, X, b, X, c] leaves [a, b, c], with gaps at 1 and 2.
-     */
-    private record Remainder(List<Op> steps, int firstGap, int lastGap) {}
+    /** The indices of all steps of the call to which this step belongs, in ascending order. */
+    private List<Integer> stepsOfSameCall(int step, List<Op> ops) {
+        // A call is identified by the index of its first step.
+        List<Integer> callOfStep = simplicity.groupIntoCalls(ops).firstSteps();
+        return IntStream.range(0, ops.size())
+                .filter(other -> callOfStep.get(other).equals(callOfStep.get(step)))
+                .boxed()
+                .toList();
+    }
 
-    private Remainder withoutCallOf(int rareStep, List<Op> ops) {
-        // For each step, the index of the first step of its call.
-        List<Integer> callStartOfStep = simplicity.groupIntoCalls(ops).firstSteps();
-        int rareCallStart = callStartOfStep.get(rareStep);
-        List<Op> remaining = new ArrayList<>();
-        int lastGap = 0;
-        for (int step = 0; step < ops.size(); step++) {
-            boolean isInRareCall = callStartOfStep.get(step) == rareCallStart;
-            if (isInRareCall) {
-                lastGap = remaining.size();
-            } else {
-                remaining.add(ops.get(step));
-            }
-        }
-        return new Remainder(remaining, /* firstGap= */ rareCallStart, lastGap);
+    private static List<Op> withoutStepsAt(List<Integer> indices, List<Op> ops) {
+        return IntStream.range(0, ops.size())
+                .filter(index -> !indices.contains(index))
+                .mapToObj(ops::get)
+                .toList();
     }
 
     /** The specification's state after these steps. */
@@ -133,41 +137,47 @@ final class RareCalls {
         return machine;
     }
 
+    /** The first step of a munmap or an exit, and the process that makes this call. */
+    private record UnmappingCall(Op firstStep, MmId mm) {}
+
     /**
-     * Lists the munmaps, and then the exits, that can run in this state. Each call is a list of steps. A munmap covers
-     * either one page or the whole address space.
+     * Lists the munmaps, and then the exits, that can begin in this state. A munmap covers either one page or the whole
+     * address space.
      *
      * @param ids the processes and addresses to try; other ids, such as frames, are ignored
      */
-    private List<List<Op>> unmappingCalls(Machine machine, List<Id> ids) {
-        List<List<Op>> munmaps = new ArrayList<>();
-        List<List<Op>> exits = new ArrayList<>();
-        for (Id process : ids) {
-            if (process instanceof MmId mm) {
-                for (Id address : ids) {
-                    if (address instanceof Va va) {
-                        munmaps.add(withZaps(new Munmap(mm, va, /* len= */ 1), mm, machine));
-                    }
-                }
-                munmaps.add(withZaps(new Munmap(mm, Va.of(0), /* len= */ bounds.vas()), mm, machine));
-                exits.add(withZaps(new Exit(mm), mm, machine));
+    private List<UnmappingCall> possibleMunmapsAndExits(Machine machine, List<Id> ids) {
+        List<MmId> processes = idsOfType(MmId.class, ids);
+        List<UnmappingCall> calls = new ArrayList<>();
+        for (MmId mm : processes) {
+            for (Va va : idsOfType(Va.class, ids)) {
+                calls.add(new UnmappingCall(new Munmap(mm, va, /* len= */ 1), mm));
             }
+            calls.add(new UnmappingCall(new Munmap(mm, Va.of(0), /* len= */ bounds.vas()), mm));
         }
-        List<List<Op>> calls = new ArrayList<>(munmaps);
-        calls.addAll(exits);
-        calls.removeIf(List::isEmpty);
+        for (MmId mm : processes) {
+            calls.add(new UnmappingCall(new Exit(mm), mm));
+        }
+        calls.removeIf(call -> !isAllowed(call.firstStep(), machine));
         return calls;
     }
 
-    /** Returns the call, followed by the zap steps that clear its PTEs. Empty if the call cannot begin. */
-    private List<Op> withZaps(Op call, MmId mm, Machine before) {
-        if (!isAllowed(call, before)) {
-            return List.of();
+    private static <T extends Id> List<T> idsOfType(Class<T> type, List<Id> ids) {
+        List<T> matching = new ArrayList<>();
+        for (Id id : ids) {
+            if (type.isInstance(id)) {
+                matching.add(type.cast(id));
+            }
         }
-        List<Op> steps = new ArrayList<>(List.of(call));
-        Machine machine = call.apply(before).machine();
-        Op zap = new Zap(mm);
-        // The limit is only a safeguard: it leaves room for a zap of every address.
+        return matching;
+    }
+
+    /** Returns all steps of the call: its first step, and then the zap steps that clear its PTEs. */
+    private List<Op> withZaps(UnmappingCall call, Machine before) {
+        List<Op> steps = new ArrayList<>(List.of(call.firstStep()));
+        Machine machine = call.firstStep().apply(before).machine();
+        Op zap = new Zap(call.mm());
+        // Zap until the specification allows no more. The count only rules out an endless loop.
         for (int zaps = 0; zaps <= bounds.vas() && isAllowed(zap, machine); zaps++) {
             steps.add(zap);
             machine = zap.apply(machine).machine();

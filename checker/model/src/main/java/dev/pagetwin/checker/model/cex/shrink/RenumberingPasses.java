@@ -18,11 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Simplifies a failing run by renumbering its <em>ids</em>: processes, addresses, frames, slots, file offsets and swap
- * devices. Renumbering can make the failure disappear: for example, the first process is special, and ranges must stay
+ * devices. Renumbering can make the failure disappear: for example, only process A exists at boot, and ranges must stay
  * contiguous. So each renumbered run is offered to {@link BestRun}, which accepts it only if it is simpler and has the
  * same failure. The methods return whether any run was accepted.
  *
- * <p>To <em>merge</em> two ids is to replace every use of the first id with the second.
+ * <p>To <em>merge</em> p3 into p0 is to write p0 wherever the run has p3.
  */
 final class RenumberingPasses {
     private RenumberingPasses() {}
@@ -75,7 +75,10 @@ final class RenumberingPasses {
         if (id instanceof Offset) {
             return Offset.of(index);
         }
-        return id instanceof Pfn ? Pfn.of(index) : SlotId.of(index);
+        if (id instanceof Pfn) {
+            return Pfn.of(index);
+        }
+        return SlotId.of(index);
     }
 
     /** Merges or exchanges two ids throughout the run. */
@@ -102,14 +105,20 @@ final class RenumberingPasses {
         boolean accepted = false;
         for (int start = 0; start < best.size() && best.isShort(); start++) {
             for (int end = start + 1; end <= best.size(); end++) {
-                for (Id from : StepEdits.idsUsedBy(best.ops())) {
-                    for (Id to : lowerIds(from, StepEdits.idsUsedBy(best.ops()))) {
-                        accepted |=
-                                offerWithRangeChanged(best, start, end, ops -> StepEdits.withIdReplaced(ops, from, to));
-                        accepted |= offerWithRangeChanged(
-                                best, start, end, ops -> StepEdits.withIdsExchanged(ops, from, to));
-                    }
-                }
+                accepted |= mergeOrExchangeIdsInRange(best, start, end);
+            }
+        }
+        return accepted;
+    }
+
+    private static boolean mergeOrExchangeIdsInRange(BestRun best, int start, int end) {
+        boolean accepted = false;
+        for (Id from : StepEdits.idsUsedBy(best.ops())) {
+            for (Id to : lowerIds(from, StepEdits.idsUsedBy(best.ops()))) {
+                UnaryOperator<List<Op>> merge = ops -> StepEdits.withIdReplaced(ops, from, to);
+                UnaryOperator<List<Op>> exchange = ops -> StepEdits.withIdsExchanged(ops, from, to);
+                accepted |= offerWithRangeChanged(best, start, end, merge);
+                accepted |= offerWithRangeChanged(best, start, end, exchange);
             }
         }
         return accepted;

@@ -22,14 +22,18 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells the shrinker which values of an argument are simpler than others, and in which order it should put steps.
+ * Tells the shrinker what counts as simple: which values of an argument, which order of steps, and how the steps form
+ * system calls, which should not overlap.
  *
  * <p>The <em>rank</em> of a value is its position among the argument's values, and rank 0 is the simplest. For example,
  * {@code tag=0} has rank 0, and {@code tag=3} has rank 3.
  */
 final class SimplicityRanking {
-    /** For these arguments the last value is the simplest, since examples read best on tagged, writable memory. */
-    private static final Set<String> RANKED_IN_REVERSE = Set.of("mte", "prot");
+    /**
+     * Examples read best on tagged, writable memory. So {@code mte=yes} and {@code prot=rw} count as simplest, although
+     * they come last among the values of their arguments.
+     */
+    private static final Set<String> LAST_VALUE_IS_SIMPLEST = Set.of("mte", "prot");
 
     /** The argument that makes allocations fail while a step saves tags. */
     private static final String FAILING_ALLOCATIONS = "tagalloc";
@@ -58,15 +62,15 @@ final class SimplicityRanking {
         if (arg.name().equals(FAILING_ALLOCATIONS)) {
             addFailuresOfNthAllocation(values);
         }
-        if (RANKED_IN_REVERSE.contains(arg.name())) {
+        if (LAST_VALUE_IS_SIMPLEST.contains(arg.name())) {
             Collections.reverse(values);
         }
         return values;
     }
 
     /**
-     * Adds "only the nth allocation fails" and "all fail from the nth on", for each n. The list already has "all fail
-     * from the first on".
+     * The specification lists only two values: no allocation fails, and {@code failsFrom(1)}, where all of them fail. A
+     * run may also let only the nth allocation fail, or all from the nth on. This adds those values.
      */
     private static void addFailuresOfNthAllocation(List<@Nullable Object> values) {
         values.add(Op.Alloc.failsAt(1));
@@ -128,8 +132,9 @@ final class SimplicityRanking {
     }
 
     /**
-     * The beginning of a call sorts after all other kinds of operation. Otherwise another step of the process could be
-     * sorted into the middle of the call.
+     * The beginning of a call sorts after all other kinds of operation. Take a store that is independent of a munmap
+     * of the same process. The order should be "store, munmap, zap", and not "munmap, store, zap", which splits the
+     * call.
      */
     private static int positionOfKind(OpKind kind) {
         int position = Ops.KINDS.indexOf(kind);

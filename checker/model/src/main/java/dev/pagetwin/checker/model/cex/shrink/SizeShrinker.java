@@ -32,10 +32,12 @@ public final class SizeShrinker {
      */
     public static final int LONG_RUN = 150;
 
-    /** The limit on the sum of PTEs, frames, slots and so on for a machine that needs no shrinking. */
+    // A machine needs no shrinking if it is within both of these limits.
+
+    /** The limit on the sum of PTEs, frames, swap slots and shmem pages. */
     private static final int TINY_ENTRIES = 32;
 
-    /** The limit on tags per page (granules) for a machine that needs no shrinking. */
+    /** The limit on tags per page (granules). */
     static final int TINY_GRANULES = 4;
 
     /** The implementation under test. */
@@ -46,10 +48,12 @@ public final class SizeShrinker {
 
     private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
+
     /** Signals that shrinking has been cancelled. */
     private final Stop stop;
 
     private final ShrinkWorkBudget budget;
+
     /** The smallest failing run so far. Its {@code offer} adopts an edited run, if that has the same failure. */
     private final BestSizedRun best;
 
@@ -76,21 +80,29 @@ public final class SizeShrinker {
     }
 
     /**
-     * Returns the smallest run that was found, which has the same failure at its last step. To save time, most steps
-     * get only quick checks here. So a replay with every check may find the failure at an earlier step.
+     * Returns the smallest run that was found, which has the same failure at its last step. To save time, the states of
+     * the two models are compared only in the last few steps. So a full replay may find the failure at an earlier step.
      */
     public SizedRun shrink() {
         tryWithoutRaces();
-        // A synchronous swap device makes a run simpler. A large machine got its device at random, so that may change.
-        // A small machine is a named configuration, such as "tiny-swap", and must keep its device.
-        if (ModelSize.isLarge(best.bounds())) {
-            best.offer(best.run().onSynchronousDevice());
-        }
-        boolean hasShrunk = shrinkStepsAndMachine(/* isFirstTime= */ true);
+        trySynchronousSwapDevice();
+        // While the machine is still huge, trying to drop steps can spend the whole budget. So the first round gets a
+        // new budget for shrinking the machine, which makes all later runs cheap.
+        boolean hasShrunk = shrinkStepsThenMachine(/* renewsBudgetInBetween= */ true);
         while (hasShrunk) {
-            hasShrunk = shrinkStepsAndMachine(/* isFirstTime= */ false);
+            hasShrunk = shrinkStepsThenMachine(/* renewsBudgetInBetween= */ false);
         }
         return best.run();
+    }
+
+    /** With a synchronous swap device, a swap-out takes two steps fewer. */
+    private void trySynchronousSwapDevice() {
+        // Up to a certain size, a machine is a named configuration, such as "tiny-swap", and must keep its device.
+        // Larger machines got their device at random.
+        boolean mayChangeDevice = ModelSize.isLarge(best.bounds());
+        if (mayChangeDevice) {
+            best.offer(best.run().onSynchronousDevice());
+        }
     }
 
     /** A <em>race</em> is an action of another CPU in the middle of a step. The failure may need none of them. */
@@ -101,13 +113,11 @@ public final class SizeShrinker {
     }
 
     /** Tries each kind of cut once, and returns whether the run has shrunk. */
-    private boolean shrinkStepsAndMachine(boolean isFirstTime) {
+    private boolean shrinkStepsThenMachine(boolean renewsBudgetInBetween) {
         long adoptionsBefore = best.adoptions();
         StepGroupRemover stepRemover = new StepGroupRemover(best, budget);
         stepRemover.tryCoarseEdits();
-        if (isFirstTime) {
-            // On a huge machine, a few runs can spend the whole budget. Renew it, so that the machine still gets
-            // shrunk, which makes all later runs cheap.
+        if (renewsBudgetInBetween) {
             budget.renew();
         }
         new MachineShrinker(best, budget, design).shrinkMachine();
@@ -136,17 +146,22 @@ public final class SizeShrinker {
             return Minimiser.minimise(
                     bounds, best.ops(), wantedFailure, ops -> runForMinimiser(bounds, ops), minimiserBudget);
         } catch (NoFailureToShrink e) {
+            // These steps have failed before, and now they do not. The design knows how to report that.
             throw design.exceptionForUnrepeatedFailure();
         }
     }
 
-    /** Runs the allowed steps. A run with another failure is returned as passed, so that the minimiser ignores it. */
+    /** Runs a list of steps that the minimiser proposes, without those that are not {@link #allowed}. */
     private Run runForMinimiser(Bounds bounds, List<Op> ops) {
-        budget.charge(bounds, ops.size(), /* briefSteps= */ 0);
+        int uncomparedSteps = 0;
+        budget.charge(bounds, ops.size(), uncomparedSteps);
         Run run = Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
-        if (best.hasWantedFailure(bounds, run)) {
-            return run;
-        }
+        // This test is stricter than the minimiser's own: it also rules out a failure that occurs without the patch
+        // under test. So hide any other failure from the minimiser.
+        return best.hasWantedFailure(bounds, run) ? run : asPassed(run);
+    }
+
+    private static Run asPassed(Run run) {
         return new Run(run.ops(), run.results(), /* divergence= */ null);
     }
 }

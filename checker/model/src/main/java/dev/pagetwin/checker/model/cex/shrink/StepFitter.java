@@ -10,6 +10,7 @@ import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +46,7 @@ final class StepFitter {
         for (Op original : ops) {
             Op op = withoutImpossibleLargeFault(original);
             if (hasValueForEachArgument(op)) {
-                Op clamped = StepEdits.mapArguments(op, (arg, old) -> clamp(arg, movedWithTagStorage(old)));
+                Op clamped = StepEdits.mapArguments(op, (arg, old) -> clamp(arg, relocatedIfTagPage(old)));
                 fitted.add(withLengthAtMost(clamped, longestRange(clamped)));
             }
         }
@@ -54,7 +55,8 @@ final class StepFitter {
 
     /** On a machine without large folios, a large-folio fault becomes a write fault on the folio's first page. */
     private Op withoutImpossibleLargeFault(Op op) {
-        if (op instanceof Large.Fault fault && newBounds.order() == 0) {
+        boolean hasLargeFolios = newBounds.order() != 0;
+        if (op instanceof Large.Fault fault && !hasLargeFolios) {
             return new Fault(fault.mm(), fault.va(), /* write= */ true, fault.page());
         }
         return op;
@@ -77,7 +79,7 @@ final class StepFitter {
         List<@Nullable Object> domain = newDomain(arg);
         int highestIndex = countNonNullValues(arg) - 1;
         if (value instanceof Id id) {
-            // An id, such as slot 3, has its position in the domain as its index.
+            // The domain of an id is simply [slot 0, slot 1, ...], so there is no need to search it.
             return id.index() <= highestIndex ? value : domain.get(highestIndex);
         }
         // Null always fits. So does an Op.Alloc, which says which allocation of the step fails, and does not depend on
@@ -87,18 +89,18 @@ final class StepFitter {
     }
 
     /**
-     * Adjusts a frame of <em>tag storage</em>, the range of frames that hold the tags of other pages. If that range
-     * started at frame 32 and now starts at frame 8, frame 33 becomes frame 9. Any other value is returned as it is.
-     * Nothing is adjusted unless both machines have exactly one such range.
+     * A <em>tag page</em> is a frame that holds the tags of other pages, and it must remain one. If the tag pages
+     * started at frame 32 and now start at frame 8, frame 33 becomes frame 9. Any other value is returned as it is.
+     * Nothing is adjusted unless both machines have exactly one region with tag pages.
      */
-    private @Nullable Object movedWithTagStorage(@Nullable Object value) {
+    private @Nullable Object relocatedIfTagPage(@Nullable Object value) {
         if (oldBounds.regions().size() != 1 || newBounds.regions().size() != 1) {
             return value;
         }
-        if (value instanceof Pfn frame && oldBounds.regions().get(0).stores(frame.index())) {
-            int oldStart = oldBounds.regions().get(0).tagStart();
-            int newStart = newBounds.regions().get(0).tagStart();
-            return frame.plus(newStart - oldStart);
+        Region oldRegion = oldBounds.regions().get(0);
+        Region newRegion = newBounds.regions().get(0);
+        if (value instanceof Pfn frame && oldRegion.stores(frame.index())) {
+            return frame.plus(newRegion.tagStart() - oldRegion.tagStart());
         }
         return value;
     }

@@ -9,16 +9,13 @@ import java.util.function.Function;
 /**
  * Shortens a long failing run for the {@link SizeShrinker}, by trying to remove many steps at once. The steps are
  * divided into numbered <em>groups</em> that belong together, such as all steps on one address: see {@link
- * StepGroupings}. A <em>chunk</em> is a range of consecutive groups.
+ * StepGroupings}. A <em>chunk</em> is a range of consecutive groups, which one attempt removes together.
  */
 final class StepGroupRemover {
-    // The most chunks into which dropGroups may divide the groups. More chunks take more runs to try.
-    private static final int FEW_CHUNKS = 8;
-    private static final int MORE_CHUNKS = 16;
+    // How far dropGroups() goes in halving its chunks. Smaller chunks take more runs to try.
+    private static final int DOWN_TO_EIGHTHS = 8;
+    private static final int DOWN_TO_SIXTEENTHS = 16;
     private static final int DOWN_TO_SINGLE_GROUPS = Integer.MAX_VALUE;
-
-    /** {@link #dropRaces} divides the run into at most this many parts. */
-    private static final int MAX_PARTS_FOR_RACES = 8;
 
     /** The shortest failing run so far. {@code offer} adopts a run with the same failure, and returns true. */
     private final BestSizedRun best;
@@ -32,15 +29,11 @@ final class StepGroupRemover {
 
     /** Tries the edits that remove much at once. */
     void tryCoarseEdits() {
-        // A group ends whenever all pages are free again.
-        dropGroups(StepGroupings::byRound, MORE_CHUNKS);
-        // The steps on all addresses that get the same tags form one group.
-        dropGroups(TagPatternGrouping::byTags, FEW_CHUNKS);
-        dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
-        // All steps with the same kind of operation form one group.
+        dropGroups(StepGroupings::byRound, DOWN_TO_SIXTEENTHS);
+        dropGroups(TagPatternGrouping::byTags, DOWN_TO_EIGHTHS);
+        dropGroups(StepGroupings::byAddress, DOWN_TO_EIGHTHS);
         dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
-        // Like byAddress, but each new page at an address begins a new group.
-        dropGroups(StepGroupings::byPage, MORE_CHUNKS);
+        dropGroups(StepGroupings::byPage, DOWN_TO_SIXTEENTHS);
         dropRaces();
         // order() is the order of large folios, and cont() is the number of PTEs in a contpte block, or 0.
         boolean hasLargeFoliosWithoutContpte =
@@ -72,7 +65,7 @@ final class StepGroupRemover {
         while (groupsPerChunk >= 1 && groups / groupsPerChunk <= maxChunks) {
             int end = groups;
             while (end > 0 && budget.hasWorkLeft()) {
-                int start = end - groupsPerChunk;
+                int start = Math.max(0, end - groupsPerChunk);
                 boolean isRemoved = best.offer(withoutGroups(groupOfStep, start, end));
                 if (isRemoved) {
                     groupOfStep = grouping.apply(best.run());
@@ -101,7 +94,7 @@ final class StepGroupRemover {
      * an action of another CPU in the middle of a step; the step itself stays.
      */
     private void dropRaces() {
-        for (int parts = 2; parts <= MAX_PARTS_FOR_RACES; parts *= 2) {
+        for (int parts = 2; parts <= DOWN_TO_EIGHTHS; parts *= 2) {
             for (int part = 0; part < parts; part++) {
                 List<Op> ops = new ArrayList<>(best.ops());
                 int start = part * ops.size() / parts;

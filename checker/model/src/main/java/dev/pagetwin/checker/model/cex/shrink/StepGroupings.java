@@ -56,7 +56,7 @@ final class StepGroupings {
                     group = groupOfAddress.computeIfAbsent(va, key -> nextGroup);
                 }
             }
-            // The steps on all addresses depend on these steps, so they belong to no single address.
+            // A new VMA or process may serve many addresses. Dropping one address must not drop it.
             if (op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Fork) {
                 group = SETUP_GROUP;
             }
@@ -70,21 +70,21 @@ final class StepGroupings {
      * one address holds many pages, one after the other.
      */
     static int[] byPage(SizedRun run) {
-        int[] addressOfStep = byAddress(run);
-        Map<Integer, Integer> currentGroupOfAddress = new HashMap<>();
-        int[] groupOfStep = new int[addressOfStep.length];
+        int[] addressGroupOfStep = byAddress(run);
+        Map<Integer, Integer> currentPageGroupByAddressGroup = new HashMap<>();
+        int[] groupOfStep = new int[addressGroupOfStep.length];
         int nextGroup = SETUP_GROUP + 1;
         for (int i = 0; i < groupOfStep.length; i++) {
-            int address = addressOfStep[i];
-            if (address == SETUP_GROUP) {
+            int addressGroup = addressGroupOfStep[i];
+            if (addressGroup == SETUP_GROUP) {
                 groupOfStep[i] = SETUP_GROUP;
                 continue;
             }
-            Integer group = currentGroupOfAddress.get(address);
+            Integer group = currentPageGroupByAddressGroup.get(addressGroup);
             if (group == null || allocatesPage(run.ops().get(i))) {
                 group = nextGroup;
                 nextGroup++;
-                currentGroupOfAddress.put(address, group);
+                currentPageGroupByAddressGroup.put(addressGroup, group);
             }
             groupOfStep[i] = group;
         }
@@ -114,7 +114,9 @@ final class StepGroupings {
     }
 
     private static boolean hasCallInProgress(Machine machine) {
-        return machine.mms().any(mm -> mm.call() != null) || machine.folios().any(Finishing::isBusy);
+        boolean isInSystemCall = machine.mms().any(mm -> mm.call() != null);
+        // A folio is busy while it is locked or under writeback.
+        return isInSystemCall || machine.folios().any(Finishing::isBusy);
     }
 
     /**
