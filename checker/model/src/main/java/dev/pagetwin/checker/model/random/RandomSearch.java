@@ -137,15 +137,16 @@ public final class RandomSearch {
     private @Nullable FailingRun executeBatches(
             long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         long stepsBefore = coverage.steps();
-        // The first round ignores the time limit, which the replays may have used up already.
-        boolean mustRunFirstRound = limit.steps() > 0 && !limit.stop().shouldStop();
-        while (mustRunFirstRound || !limit.isReached(coverage.steps() - stepsBefore)) {
-            mustRunFirstRound = false;
+        // The replays may have used up the time limit. Run one round even then, so that some random steps are tested.
+        boolean ignoresTimeLimit = limit.steps() > 0 && !limit.stop().shouldStop();
+        while (ignoresTimeLimit || !limit.isReached(coverage.steps() - stepsBefore)) {
+            ignoresTimeLimit = false;
             long stepsSpent = coverage.steps() - stepsBefore;
             List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
             for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.BatchResult executed = result.get();
-                addToTotals(executed.totals());
+                runs += executed.totals().runs();
+                addCoverageAndRows(executed.totals().coverage(), executed.totals().rows());
                 executed.unwantedFailures().forEach(onUnwanted);
                 progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
                 if (executed.wantedFailure() != null) {
@@ -158,14 +159,15 @@ public final class RandomSearch {
 
     /**
      * Returns at least one batch. Further batches are added as long as all runs together fit into the remaining steps,
-     * assuming that each run takes its maximum number of steps.
+     * assuming that each run takes its maximum number of steps. So only a lone batch can reach the limit, and the
+     * batches need not share it out.
      */
     private List<RunBatch> nextBatches(long seed, long stepsLeft) {
         List<RunBatch> batches = new ArrayList<>();
         long worstCaseSteps = 0;
         while (batches.size() < workers.batchesAtOnce()) {
             long firstRun = runs + (long) RUNS_PER_BATCH * batches.size();
-            RunBatch batch = new RunBatch(seed, firstRun, RUNS_PER_BATCH, stepsLeft);
+            RunBatch batch = new RunBatch(seed, firstRun, RUNS_PER_BATCH, /* maxSteps= */ stepsLeft);
             for (int i = 0; i < batch.runs(); i++) {
                 worstCaseSteps += batch.planRun(schedule, i).maxSteps();
             }
@@ -177,16 +179,14 @@ public final class RandomSearch {
         return batches;
     }
 
-    private void addToTotals(RunBatch.BatchTotals tested) {
-        runs += tested.runs();
-        coverage.add(tested.coverage());
-        tested.rows().forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
+    private void addCoverageAndRows(Coverage newCoverage, List<PresetRow> newRows) {
+        coverage.add(newCoverage);
+        newRows.forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
     }
 
-    /** Adds what another search has tested to the coverage and the rows. */
+    /** Adds what another search has tested to the coverage and the rows. Does not change which run comes next. */
     public void addTotalsOf(RandomSearch other) {
-        // The other search's runs are not added, because the count of runs also numbers this search's next run.
-        addToTotals(new RunBatch.BatchTotals(/* runs= */ 0, other.coverage, other.rows()));
+        addCoverageAndRows(other.coverage, other.rows());
     }
 
     /** The coverage so far. */

@@ -6,9 +6,7 @@ import dev.pagetwin.checker.model.design.PresetVariants;
 import dev.pagetwin.checker.model.random.ScheduleProgress.RunCounts;
 import dev.pagetwin.checker.model.random.generate.ActivityRun;
 import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
-import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.StressRun;
-import dev.pagetwin.checker.model.random.generate.StressSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
@@ -45,31 +43,44 @@ public final class RunSchedule {
     static final int MAX_SHORT_STEPS = 600;
 
     /** The step limit of a stress run or an exhaustive run. */
-    private static final int MAX_STRESS_STEPS = 48_000;
+    static final int MAX_LONG_RUN_STEPS = 48_000;
 
     /** One in so many runs that {@link #planRetry} plans is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
-    /** The exhaustive runs are spread evenly over this many runs, not counting replays and stress runs. */
-    private static final int EXHAUSTIVE_RUN_SPAN = 600;
+    /** The exhaustive runs are mixed evenly with short runs, and are done after this many runs of these two kinds. */
+    private static final int EXHAUSTIVE_RUNS_DONE_AFTER = 600;
 
     /**
-     * Neighbours in the lists of presets and cases are similar. Successive runs therefore jump through such a list in
-     * steps of this prime, to get variety early.
+     * Neighbours in the lists of presets and cases are similar. To get variety early, run i takes the element
+     * {@code i * PRIME_STRIDE % size}. In a list of ten, that is 0, 3, 6, 9, 2 and so on. Because the stride is a large
+     * prime, every element gets its turn.
      */
     static final long PRIME_STRIDE = 100_003;
 
+    /** Which runs a search has. */
+    private enum Scope {
+        /** Only runs of random steps from boot, in one preset whose sizes and CPU never vary. */
+        ONE_FIXED_PRESET,
+        /**
+         * Replays, and runs of random steps from boot in variants of the presets that the user has named. There are no
+         * mutants, because a mutant may use operations that these presets do not allow.
+         */
+        NAMED_PRESETS,
+        /** All kinds of run. */
+        FULL
+    }
+
     private final Design design;
     private final Compare compare;
+    private final Scope scope;
 
     /** The preset and the steps of each seeded bug that applies to the design. */
     private final List<RunStart> replayStarts;
 
     private final RunStartPlanner startPlanner;
     private final ShortRunPlanner shortRunPlanner;
-
-    /** Picks the CPU model of a run, such as whether the hardware sets the dirty bit. */
-    private final CpuChooser cpuChooser;
+    private final StressRunPlanner stressRunPlanner;
 
     /** Knows when a stress run is due, and on which machine. */
     private final StressLaps stressLaps;
@@ -77,24 +88,12 @@ public final class RunSchedule {
     private final List<ExhaustiveRun> exhaustiveRuns;
 
     /**
-     * Whether there are mutants. A mutant may use operations that its parent's preset does not allow, so there are no
-     * mutants if the user has chosen the presets.
-     */
-    private final boolean hasMutants;
-
-    /**
      * Plans a search whose runs all take random steps from boot, in one preset that is used exactly as it is given.
      *
      * @throws BadInput if the preset does not apply to the design
      */
     static RunSchedule forSinglePreset(Design design, Compare compare, Preset preset) {
-        return new RunSchedule(
-                design,
-                compare,
-                List.of(preset),
-                /* bugRuns= */ List.of(),
-                /* usesPresetsAsGiven= */ true,
-                /* isFullSearch= */ false);
+        return new RunSchedule(design, compare, List.of(preset), /* bugRuns= */ List.of(), Scope.ONE_FIXED_PRESET);
     }
 
     /** Plans a search with all kinds of run. Of the presets and seeded bugs, it takes only those that match. */
@@ -102,60 +101,47 @@ public final class RunSchedule {
         List<SeededBugRun> bugRuns = SeededBugRun.committed().stream()
                 .filter(bugRun -> isRelevant.test(bugRun.preset()))
                 .toList();
-        return new RunSchedule(
-                design,
-                compare,
-                Presets.forRandomTests().stream().filter(isRelevant).toList(),
-                bugRuns,
-                /* usesPresetsAsGiven= */ false,
-                /* isFullSearch= */ true);
+        List<Preset> presets =
+                Presets.forRandomTests().stream().filter(isRelevant).toList();
+        return new RunSchedule(design, compare, presets, bugRuns, Scope.FULL);
     }
 
     /**
      * Plans a search. Presets and seeded bugs that do not apply to the design are left out.
      *
+     * @param compare how strictly the design is compared with the specification
      * @param presets if these are the default presets, {@link Presets#forRandomTests}, the search has all kinds of run.
      *     Otherwise it has only replays, and runs of random steps from boot
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns) {
-        this(
-                design,
-                compare,
-                presets,
-                bugRuns,
-                /* usesPresetsAsGiven= */ false,
-                /* isFullSearch= */ presets.equals(Presets.forRandomTests()));
+        this(design, compare, presets, bugRuns, scopeFor(presets));
     }
 
-    /**
-     * Collects the sources of runs that apply to the design.
-     *
-     * @param usesPresetsAsGiven whether runs keep their preset's sizes and CPU, instead of choosing among variants
-     * @param isFullSearch whether the search has all kinds of run, or only replays and runs of random steps from boot
-     */
-    private RunSchedule(
-            Design design,
-            Compare compare,
-            List<Preset> presets,
-            List<SeededBugRun> bugRuns,
-            boolean usesPresetsAsGiven,
-            boolean isFullSearch) {
+    private static Scope scopeFor(List<Preset> presets) {
+        boolean areDefaultPresets = presets.equals(Presets.forRandomTests());
+        return areDefaultPresets ? Scope.FULL : Scope.NAMED_PRESETS;
+    }
+
+    private RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns, Scope scope) {
         this.design = design;
         this.compare = compare;
-        this.hasMutants = isFullSearch;
-        this.cpuChooser = new CpuChooser(design, /* varies= */ !usesPresetsAsGiven);
+        this.scope = scope;
+        boolean isFullSearch = scope == Scope.FULL;
+        boolean variesPresets = scope != Scope.ONE_FIXED_PRESET;
+        CpuChooser cpuChooser = new CpuChooser(design, variesPresets);
         this.startPlanner = new RunStartPlanner(design, compare, cpuChooser);
 
         // The variants of a preset differ in their numbers of tag values and granules.
         Function<Preset, List<Preset>> variants =
-                preset -> usesPresetsAsGiven ? List.of(preset) : PresetVariants.forRandomRuns(preset, design);
+                preset -> variesPresets ? PresetVariants.forRandomRuns(preset, design) : List.of(preset);
         List<RunStart> startsAtBoot = DesignPresets.supportedBy(presets, design).stream()
                 .map(preset -> new RunStart(preset, /* ops= */ List.of(), variants.apply(preset)))
                 .toList();
         this.replayStarts = RunStart.ofSeededBugs(design, bugRuns, variants);
         this.shortRunPlanner = new ShortRunPlanner(startPlanner, startsAtBoot, replayStarts, variants, isFullSearch);
         this.stressLaps = new StressLaps(design, /* isEnabled= */ isFullSearch);
+        this.stressRunPlanner = new StressRunPlanner(design, compare, stressLaps, cpuChooser);
         this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
     }
 
@@ -168,6 +154,7 @@ public final class RunSchedule {
         return design;
     }
 
+    /** How strictly the design is compared with the specification. */
     public Compare compare() {
         return compare;
     }
@@ -191,16 +178,17 @@ public final class RunSchedule {
         if (number < replayCount()) {
             return BugReplayPlanner.plan(design, compare, replayStarts.get((int) number));
         }
-        // The run is of the kind whose count it raises.
+        // Count the kinds without this run and with it. If it adds a stress run, say, then it is a stress run.
         RunCounts before = countKindsAmongFirst(number);
         RunCounts after = countKindsAmongFirst(number + 1);
         if (after.stressRuns() > before.stressRuns()) {
-            return planStressRun(before.stressRuns(), seed);
+            return stressRunPlanner.plan(before.stressRuns(), seed);
         }
         if (after.exhaustiveRuns() > before.exhaustiveRuns()) {
             return planExhaustiveRun(before.exhaustiveRuns());
         }
         long shortRunIndex = before.shortRuns();
+        boolean hasMutants = scope == Scope.FULL;
         if (!hasMutants) {
             return shortRunPlanner.plan(shortRunIndex, seed);
         }
@@ -222,9 +210,23 @@ public final class RunSchedule {
     /** How many of the first {@code runs} runs are exhaustive. {@code runs} counts no replays and no stress runs. */
     private long exhaustiveRunsAmongFirst(long runs) {
         int total = exhaustiveRuns.size();
-        int span = Math.max(total, EXHAUSTIVE_RUN_SPAN);
-        return Math.min(total, runs * total / span);
+        int doneAfter = Math.max(total, EXHAUSTIVE_RUNS_DONE_AFTER);
+        return Math.min(total, runs * total / doneAfter);
     }
+
+    /** Plans the exhaustive run that follows {@code index} other exhaustive runs. */
+    private PlannedRun planExhaustiveRun(long index) {
+        ExhaustiveRun exhaustive = exhaustiveRuns.get((int) (index * PRIME_STRIDE % exhaustiveRuns.size()));
+        return new PlannedRun(
+                PlannedRun.Origin.EXHAUSTIVE,
+                design,
+                compare,
+                exhaustive.preset(),
+                MAX_LONG_RUN_STEPS,
+                exhaustive::run);
+    }
+
+    // ---- runs for callers that do not follow the order of the schedule
 
     /**
      * Plans a short run that is neither a mutant nor an {@link ActivityRun} (a run of whole activities, such as
@@ -239,24 +241,14 @@ public final class RunSchedule {
      * search has only short runs without mutants, and more stress runs than usual.
      */
     PlannedRun planRetry(long number, long seed) {
-        boolean isStressRunDue = hasStressRuns() && number % RETRIES_PER_STRESS_RUN == 0;
+        boolean hasStressRuns = stressLaps.runsPerLap() > 0;
         long stressRunIndex = number / RETRIES_PER_STRESS_RUN;
-        if (isStressRunDue) {
-            return planStressRun(stressRunIndex, seed);
+        if (hasStressRuns && number % RETRIES_PER_STRESS_RUN == 0) {
+            return stressRunPlanner.plan(stressRunIndex, seed);
         }
-        return shortRunPlanner.plan(number - stressRunIndex, seed);
-    }
-
-    /** A search has stress runs unless the user has named its presets. */
-    private boolean hasStressRuns() {
-        return stressLaps.runsPerLap() > 0;
-    }
-
-    /** Plans the exhaustive run that follows {@code index} other exhaustive runs. */
-    private PlannedRun planExhaustiveRun(long index) {
-        ExhaustiveRun exhaustive = exhaustiveRuns.get((int) (index * PRIME_STRIDE % exhaustiveRuns.size()));
-        return new PlannedRun(
-                PlannedRun.Origin.EXHAUSTIVE, design, compare, exhaustive.preset(), MAX_STRESS_STEPS, exhaustive::run);
+        // Close the gaps that the stress runs leave: the retries 7, 9 and 10 are the short runs 7, 8 and 9.
+        long shortRunIndex = number - stressRunIndex;
+        return shortRunPlanner.plan(shortRunIndex, seed);
     }
 
     /**
@@ -266,29 +258,13 @@ public final class RunSchedule {
      */
     public PlannedRun planStressRun(Predicate<Preset> wanted, long seed) {
         return IntStream.range(0, stressLaps.runsPerLap())
-                .mapToObj(index -> planStressRun(index, seed))
+                .mapToObj(index -> stressRunPlanner.plan(index, seed))
                 .filter(stressRun -> wanted.test(stressRun.preset()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    /** Plans the stress run that follows {@code index} other stress runs. */
-    private PlannedRun planStressRun(long index, long seed) {
-        StressSize size = stressLaps.sizeOfRun(index);
-        // The first pass through the machines keeps each preset's own CPU model, which is the strictest. Later passes
-        // draw a random model. They use ~seed, to be independent of the steps, which are drawn from the seed.
-        boolean isFirstPass = index < stressLaps.runsPerLap();
-        Preset preset = isFirstPass ? size.preset() : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
-        // The run uses the design's own settings for when tags are saved and zeroed.
-        Preset fittedToDesign = DesignPresets.withProfileOfDesign(preset, design);
-        return new PlannedRun(
-                PlannedRun.Origin.STRESS,
-                design,
-                compare,
-                fittedToDesign,
-                MAX_STRESS_STEPS,
-                run -> new StressRun(size, run, RandomNumbers.of(seed)).run());
-    }
+    // ---- the budget, and what it has covered
 
     /** The budget of a default {@code check}, in steps. */
     public long defaultSteps() {

@@ -14,8 +14,8 @@ import java.util.List;
  *   <li>a <em>replay</em> repeats the steps that expose a seeded (deliberately planted) bug;
  *   <li>a <em>stress run</em> uses a machine of realistic size. One pass through all these machines is a <em>lap</em>;
  *   <li>an <em>exhaustive run</em> tries every case of one kind, such as each allocation that can fail;
- *   <li>a <em>short run</em> uses a small machine. Some short runs are <em>sweeps</em>, which try a racing hardware
- *       access at each PTE write.
+ *   <li>a <em>short run</em> uses a small machine. Some short runs are <em>sweeps</em>, which begin with a folio whose
+ *       PTEs are not dirty (a "clean folio"), and try a racing hardware access at each PTE write.
  * </ul>
  *
  * <p>A user may restrict the search by naming <em>presets</em>, which are machine sizes with their allowed operations.
@@ -23,8 +23,9 @@ import java.util.List;
  */
 public final class ScheduleProgress {
     /**
-     * Until all sweeps are done, at least one in so many short runs is a sweep. So 10 sweeps are sure to be done after
-     * 30 short runs.
+     * The sweeps get at least 2 in 5 short runs until they are all done: see the shares of the other kinds in
+     * {@link RunSchedule} and {@link ShortRunPlanner}. This rounds that down to 1 in 3. So 10 sweeps are sure to be
+     * done after 30 short runs.
      */
     private static final long MAX_SHORT_RUNS_PER_SWEEP = 3;
 
@@ -60,7 +61,7 @@ public final class ScheduleProgress {
 
     /** Says which machines of realistic size the search has tested. */
     public String describeStressRuns() {
-        if (hasUserNamedPresets()) {
+        if (!hasStressRuns()) {
             return "none, since presets were named";
         }
         int machines = stressLaps.runsPerLap();
@@ -85,14 +86,14 @@ public final class ScheduleProgress {
                     + " on a clean folio");
         }
         if (parts.isEmpty()) {
-            return hasUserNamedPresets() ? "nothing, since presets were named" : "nothing";
+            return hasStressRuns() ? "nothing" : "nothing, since presets were named";
         }
         return String.join("; ", parts);
     }
 
     /** Says what a default search would have tested and this search has not, and why. Empty if there is nothing. */
     public List<String> describeOmissions() {
-        if (hasUserNamedPresets()) {
+        if (!hasStressRuns()) {
             return List.of("other presets and real sizes, since presets were named");
         }
         if (hasTestedEveryStressMachine() && hasFinishedExhaustiveRunsAndSweeps()) {
@@ -101,9 +102,9 @@ public final class ScheduleProgress {
         return List.of("some real sizes or exhaustive runs, since the search was short");
     }
 
-    /** Only named presets switch the stress runs off, so their absence shows that the user has named presets. */
-    private boolean hasUserNamedPresets() {
-        return stressLaps.runsPerLap() == 0;
+    /** True unless the user has named presets. */
+    private boolean hasStressRuns() {
+        return stressLaps.runsPerLap() > 0;
     }
 
     private boolean hasTestedEveryStressMachine() {

@@ -22,14 +22,21 @@ import java.util.function.Function;
  * <ul>
  *   <li>An {@link ActivityRun} does random whole activities, such as a swap-out or a migration.
  *   <li>A <em>fresh</em> run takes random steps from boot.
- *   <li>A <em>continued</em> run combines prepared steps with random ones. The prepared steps either expose
- *       a deliberately planted bug, or build a {@link PartialFolio}: a large folio that lacks one page.
- *   <li>A <em>sweep</em> makes the fixed system calls of a {@link CleanFolioRun}, and tries a racing hardware access at
- *       each PTE write.
+ *   <li>A <em>continued</em> run combines prepared steps with random ones. The prepared steps either expose a seeded
+ *       (deliberately planted) bug, or build a {@link PartialFolio}: a large folio that lacks one page.
+ *   <li>A <em>sweep</em> is a {@link CleanFolioRun}. It makes fixed system calls, and tries a racing hardware access at
+ *       each PTE write. The sweeps take the places of the first continued runs.
  * </ul>
  *
- * <p>A {@link Preset} is a machine size with its allowed operations. A {@link RunStart} is a preset together with the
- * prepared steps, if there are any.
+ * <p>The kinds take turns. Each takes its share of the runs, and leaves the rest to the next kind. With A for an
+ * activity run, F for a fresh run and C for a continued run or a sweep, the order is:
+ *
+ * <pre>
+ * kind of the run          F C C F A C C F C A
+ * index among all runs     0 1 2 3 4 5 6 7 8 9
+ * index among F and C      0 1 2 3   4 5 6 7
+ * index among C              0 1     2 3   4
+ * </pre>
  */
 final class ShortRunPlanner {
     /** The activity runs, among all runs of this planner. */
@@ -38,7 +45,7 @@ final class ShortRunPlanner {
     /** The fresh runs, among those that are not activity runs. The rest are continued runs or sweeps. */
     private static final EveryNth FRESH_RUNS = EveryNth.firstOfEvery(3);
 
-    /** The continued runs that begin with a partial folio. The rest begin with the steps of a planted bug. */
+    /** The continued runs that begin with a partial folio. The rest begin with the steps of a seeded bug. */
     private static final EveryNth PARTIAL_FOLIO_RUNS = EveryNth.lastOfEvery(8);
 
     /** The step limit of an {@link ActivityRun}. It is a generous safety limit, as each activity takes many steps. */
@@ -48,15 +55,18 @@ final class ShortRunPlanner {
     private final Compare compare;
     private final RunStartPlanner startPlanner;
 
-    /** One start for each preset that applies to the design, without prepared steps. */
+    /** The machines of the fresh runs: one for each {@link Preset} that applies to the design. */
     private final List<RunStart> freshStarts;
 
-    /** One start for each planted bug on a small machine. Empty if the search has only fresh runs. */
+    /** The machine and the prepared steps of each seeded bug that has a small machine. */
     private final List<RunStart> bugStarts;
 
     private final List<RunStart> partialFolioStarts;
 
-    /** The sweeps; empty unless the design has its own page table code. They replace the first continued runs. */
+    /** If false, fresh runs take the places of all continued runs and sweeps. */
+    private final boolean hasContinuedRuns;
+
+    /** Empty unless the design has its own page table code. */
     private final List<CleanFolioRun> sweeps;
 
     /**
@@ -68,7 +78,7 @@ final class ShortRunPlanner {
     /**
      * Collects what each kind of run needs.
      *
-     * @param allBugStarts one start for each planted bug that applies to the design, also those on large machines
+     * @param allBugStarts one start for each seeded bug that applies to the design, also those on large machines
      * @param variants gives the variations of a preset, such as other page sizes
      * @param isFullSearch whether there are runs of all four kinds, or only fresh runs
      */
@@ -84,7 +94,8 @@ final class ShortRunPlanner {
         this.freshStarts = freshStarts;
         this.bugStarts = isFullSearch ? onSmallMachines(allBugStarts) : List.of();
         this.partialFolioStarts = supportedPartialFolios(design, variants);
-        boolean hasSweeps = needsSweeps(design, compare) && !bugStarts.isEmpty();
+        this.hasContinuedRuns = !bugStarts.isEmpty();
+        boolean hasSweeps = needsSweeps(design, compare) && hasContinuedRuns;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
         // A design that "has only hooks" supplies the architecture's callbacks, and leaves core mm code as it is.
         this.activityRunPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
@@ -105,11 +116,14 @@ final class ShortRunPlanner {
 
     /** A sweep looks for dirty bits that the design's page table code loses. */
     private static boolean needsSweeps(Design design, Compare compare) {
-        // Only a design with its own page table code lists more than one CPU model.
-        boolean hasOwnPageTables = design.cpus().size() > 1;
         // A lost dirty bit shows only in the state, and not in the results that steps return.
         boolean checksStates = compare != Compare.RESULTS;
-        return hasOwnPageTables && checksStates;
+        return hasOwnPageTableCode(design) && checksStates;
+    }
+
+    /** A design asks to be tested on several CPU models only if it has its own page table code. */
+    private static boolean hasOwnPageTableCode(Design design) {
+        return design.cpus().size() > 1;
     }
 
     /** The presets of the fresh runs. */
@@ -121,20 +135,46 @@ final class ShortRunPlanner {
         return sweeps.size();
     }
 
-    /** Plans a run of any of the four kinds. {@code index} is its number among the runs of this planner. */
-    PlannedRun plan(long index, long seed) {
+    /** Plans a run of any of the four kinds. */
+    PlannedRun plan(long indexAmongAll, long seed) {
         if (activityRunPresets.isEmpty()) {
-            return planWithoutActivityRuns(index, seed);
+            return planWithoutActivityRuns(indexAmongAll, seed);
         }
-        if (ACTIVITY_RUNS.selects(index)) {
-            return planActivityRun(ACTIVITY_RUNS.selectedBefore(index), seed);
+        if (ACTIVITY_RUNS.selects(indexAmongAll)) {
+            return planActivityRun(ACTIVITY_RUNS.selectedBefore(indexAmongAll), seed);
         }
-        return planWithoutActivityRuns(ACTIVITY_RUNS.othersBefore(index), seed);
+        return planWithoutActivityRuns(ACTIVITY_RUNS.othersBefore(indexAmongAll), seed);
     }
+
+    /** Plans a fresh run, a continued run or a sweep. */
+    PlannedRun planWithoutActivityRuns(long indexAmongFreshAndContinued, long seed) {
+        if (!hasContinuedRuns) {
+            return planFreshRun(indexAmongFreshAndContinued, seed);
+        }
+        if (FRESH_RUNS.selects(indexAmongFreshAndContinued)) {
+            return planFreshRun(FRESH_RUNS.selectedBefore(indexAmongFreshAndContinued), seed);
+        }
+        return planContinuedRunOrSweep(FRESH_RUNS.othersBefore(indexAmongFreshAndContinued), seed);
+    }
+
+    private PlannedRun planContinuedRunOrSweep(long indexAmongContinued, long seed) {
+        if (indexAmongContinued < sweeps.size()) {
+            return planSweep(sweeps.get((int) indexAmongContinued), seed);
+        }
+        if (partialFolioStarts.isEmpty()) {
+            return planContinuedRun(bugStarts, indexAmongContinued, seed);
+        }
+        if (PARTIAL_FOLIO_RUNS.selects(indexAmongContinued)) {
+            return planContinuedRun(partialFolioStarts, PARTIAL_FOLIO_RUNS.selectedBefore(indexAmongContinued), seed);
+        }
+        return planContinuedRun(bugStarts, PARTIAL_FOLIO_RUNS.othersBefore(indexAmongContinued), seed);
+    }
+
+    // ---- one method for each kind. The index counts the runs of that kind, and picks the machine
 
     private PlannedRun planActivityRun(long index, long seed) {
         Preset preset = activityRunPresets.get((int) (index % activityRunPresets.size()));
-        // Origin.FRESH covers every run whose steps are newly generated from boot, and so activity runs too.
+        // Activity runs have no origin of their own. Like fresh runs, they generate new steps from boot.
         return new PlannedRun(
                 PlannedRun.Origin.FRESH,
                 design,
@@ -144,29 +184,8 @@ final class ShortRunPlanner {
                 run -> new ActivityRun(run, RandomNumbers.of(seed)).run());
     }
 
-    /** Plans a fresh run, a continued run or a sweep. {@code index} runs of these three kinds came before it. */
-    PlannedRun planWithoutActivityRuns(long index, long seed) {
-        if (bugStarts.isEmpty()) {
-            return startPlanner.plan(PlannedRun.Origin.FRESH, freshStarts, index, seed);
-        }
-        if (FRESH_RUNS.selects(index)) {
-            return startPlanner.plan(PlannedRun.Origin.FRESH, freshStarts, FRESH_RUNS.selectedBefore(index), seed);
-        }
-        return planContinuedRunOrSweep(FRESH_RUNS.othersBefore(index), seed);
-    }
-
-    /** Plans a continued run, or the sweep that takes its place. {@code index} runs of these two kinds came before. */
-    private PlannedRun planContinuedRunOrSweep(long index, long seed) {
-        if (index < sweeps.size()) {
-            return planSweep(sweeps.get((int) index), seed);
-        }
-        if (partialFolioStarts.isEmpty()) {
-            return planContinuedRun(bugStarts, index, seed);
-        }
-        if (PARTIAL_FOLIO_RUNS.selects(index)) {
-            return planContinuedRun(partialFolioStarts, PARTIAL_FOLIO_RUNS.selectedBefore(index), seed);
-        }
-        return planContinuedRun(bugStarts, PARTIAL_FOLIO_RUNS.othersBefore(index), seed);
+    private PlannedRun planFreshRun(long index, long seed) {
+        return startPlanner.plan(PlannedRun.Origin.FRESH, freshStarts, index, seed);
     }
 
     private PlannedRun planContinuedRun(List<RunStart> starts, long index, long seed) {

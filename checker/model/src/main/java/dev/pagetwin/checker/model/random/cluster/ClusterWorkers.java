@@ -35,11 +35,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       reported just as without a cluster.
  * </ol>
  *
- * @param name names the design, so that a worker can load it
+ * @param designName tells a worker which design to load
  * @param design the design as the main process has loaded it
  * @param presets the names of the machine configurations to test, as the user gave them
  */
-public record ClusterWorkers(Cluster cluster, DesignName name, Design design, List<String> presets)
+public record ClusterWorkers(Cluster cluster, DesignName designName, Design design, List<String> presets)
         implements BatchWorkers {
     private static final int BATCHES_PER_JOB = 32;
 
@@ -134,7 +134,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         for (int i = 0; i < jobCount; i++) {
             int from = batches.size() * i / jobCount;
             int to = batches.size() * (i + 1) / jobCount;
-            jobs.add(new Job(name, presets, List.copyOf(batches.subList(from, to))));
+            jobs.add(new Job(designName, presets, List.copyOf(batches.subList(from, to))));
         }
         return jobs;
     }
@@ -168,7 +168,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     }
 
     private static RunBatch.BatchResult resultWithoutFailures(RunBatch.BatchTotals totals) {
-        return new RunBatch.BatchResult(totals, List.of(), null);
+        return new RunBatch.BatchResult(totals, /* unwantedFailures= */ List.of(), /* wantedFailure= */ null);
     }
 
     /**

@@ -11,6 +11,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Turns an activity into steps. An <em>activity</em> is one whole thing that a process or the kernel does to a folio,
@@ -20,14 +21,14 @@ import java.util.List;
  *
  * <p>{@link #goalOf} returns a {@link Goal}: a function from the current state to the activity's next step. The caller
  * asks for one step at a time, and so can suspend an activity between any two steps. If an activity needs a lock that a
- * suspended activity holds, its goal just yields no more steps. {@link Goal#REACHED} is a goal without any steps, and
- * is returned for an activity that is impossible in the current state.
+ * suspended activity holds, its goal just yields no more steps. An activity that is impossible in the current state
+ * gets a goal without any steps.
  *
  * <p>A process maps half of its address space, called its <em>range</em>. The other half stays free, so that mremap
  * can move the range there. A {@link Machine}, usually named {@code m}, is a state of the specification.
  */
 final class Activities {
-    /** The kinds of activity. The kinds up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
+    /** The kinds of activity. */
     enum Kind {
         READ,
         READ_BYPASSING_SWAP_CACHE,
@@ -58,8 +59,14 @@ final class Activities {
         MIGRATE_AND_UNDO,
         SPLIT;
 
+        /** Whether a process does this activity, rather than the kernel on its own. */
         boolean isOfProcess() {
-            return compareTo(PROTECT) <= 0;
+            return switch (this) {
+                case READ, READ_BYPASSING_SWAP_CACHE, READ_FREEING_SLOT, READ_WHOLE_FOLIO -> true;
+                case WRITE, GUP_WRITE, FORK, MOVE, DISCARD, PROTECT -> true;
+                case SWAP_OUT, WRITE_BACK, READAHEAD, FREE_SWAP, SWAPOFF -> false;
+                case MIGRATE, MIGRATE_ALLOCATING_FIRST, MIGRATE_AND_UNDO, SPLIT -> false;
+            };
         }
     }
 
@@ -93,6 +100,9 @@ final class Activities {
     /** The step limit of an activity. It suffices for a folio of four pages, and stops a goal that retries for ever. */
     static final int MAX_ACTIVITY_STEPS = 24;
 
+    /** The goal of an activity that is impossible in the current state. */
+    private static final Goal NO_STEPS = Goal.REACHED;
+
     /** The number of pages in the largest folio. */
     private final int folioPages;
 
@@ -107,6 +117,11 @@ final class Activities {
         this.rangePages = bounds.vas() / 2;
         this.processActivities = new ProcessActivities(bounds);
         this.kernelActivities = new KernelActivities(bounds);
+    }
+
+    /** The number of pages that a process maps. */
+    int rangePages() {
+        return rangePages;
     }
 
     /** The activities of a process, for callers that set up a state directly, such as by mapping the range. */
@@ -131,25 +146,38 @@ final class Activities {
 
     /** Returns the goal of an activity that begins in this state. */
     Goal goalOf(Activity activity, Machine m) {
-        int indexInRange = rangePages - 1 - activity.pageFromEnd();
         MmId mm = activity.mm();
-        // The range begins at the lowest mapped address. vmas() has an entry for each mapped page.
-        Va start = m.alive(mm) ? m.mm(mm).vmas().first(vma -> true) : null;
-        if (start == null) {
-            return Goal.REACHED;
+        Va rangeStart = m.alive(mm) ? lowestMappedPage(m, mm) : null;
+        if (rangeStart == null) {
+            return NO_STEPS;
         }
-        boolean isPageMapped = m.bounds().inRange(start, /* len= */ indexInRange + 1)
-                && m.mm(mm).vmas().has(start.plus(indexInRange));
-        // If the page is not mapped (mremap may have moved it away), use the first page of the range.
-        Va va = isPageMapped ? start.plus(indexInRange) : start;
+        Va va = pageOf(activity, m, rangeStart);
         if (!activity.kind().isOfProcess()) {
             return kernelActivities.goalOf(activity.kind(), m, mm, va);
         }
         if (m.mmapLocked(mm)) {
             // The process is in another call, and cannot begin this one.
-            return Goal.REACHED;
+            return NO_STEPS;
         }
-        return processActivities.goalOf(activity.kind(), m, mm, start, va);
+        return processActivities.goalOf(activity.kind(), m, mm, rangeStart, va);
+    }
+
+    /** Returns null if the process maps nothing. */
+    private static @Nullable Va lowestMappedPage(Machine m, MmId mm) {
+        // vmas() has an entry for each mapped page, and any entry will do.
+        return m.mm(mm).vmas().first(vma -> true);
+    }
+
+    /** The page that an activity is about. If mremap has moved that page away, the range's first page stands in. */
+    private Va pageOf(Activity activity, Machine m, Va rangeStart) {
+        int indexInRange = rangePages - 1 - activity.pageFromEnd();
+        boolean isInAddressSpace = m.bounds().inRange(rangeStart, /* len= */ indexInRange + 1);
+        if (!isInAddressSpace) {
+            return rangeStart;
+        }
+        Va page = rangeStart.plus(indexInRange);
+        boolean isMapped = m.mm(activity.mm()).vmas().has(page);
+        return isMapped ? page : rangeStart;
     }
 
     /** Takes all steps of an activity on the specification alone. */

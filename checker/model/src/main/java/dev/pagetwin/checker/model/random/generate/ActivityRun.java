@@ -54,8 +54,8 @@ public final class ActivityRun {
     /** The page that the last activity was about, counted backwards from the last mapped page. */
     private int pageFromEnd;
 
-    /** The chance, in quarters, that a step which saves tags gets an allocation failure: 0 is never, 4 is always. */
-    private final int failingSavesInFour;
+    /** Out of four steps that save tags, this many get an allocation failure on average. */
+    private final int failuresPerFourSaves;
 
     /** Prepares a run that has just begun, on one of the {@link #presets}. */
     public ActivityRun(LiveRun run, RandomNumbers random) {
@@ -64,7 +64,7 @@ public final class ActivityRun {
         this.bounds = run.machine().bounds();
         this.activities = new Activities(bounds);
         this.cleanup = Cleanup.of(run);
-        this.failingSavesInFour = random.pick(List.of(0, 0, 2, 4));
+        this.failuresPerFourSaves = random.pick(List.of(0, 0, 2, 4));
         Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
     }
 
@@ -109,10 +109,11 @@ public final class ActivityRun {
         MmId firstProcess = MmId.of(0);
         // Some runs start without tags, so that mprotect enables them for single pages. That matters most in a large
         // folio.
-        boolean startsUntagged = random.oneIn(bounds.order() > 0 ? 2 : 8);
+        boolean hasLargeFolio = bounds.order() > 0;
+        boolean startsUntagged = hasLargeFolio ? random.oneIn(2) : random.oneIn(8);
         run.take(activities.ofProcess().mmap(firstProcess, /* mte= */ !startsUntagged));
-        // A process maps half of its address space. Write and tag a random subset of those pages.
-        for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {
+        // Write and tag a random subset of the mapped pages.
+        for (Va va : bounds.vaIds().subList(0, activities.rangePages())) {
             if (random.nextBoolean()) {
                 run.takeStepsOf(activities.ofProcess().write(firstProcess, va));
                 run.takeStepsOf(activities.ofProcess().enableTags(firstProcess, va));
@@ -140,22 +141,24 @@ public final class ActivityRun {
         }
         // Usually stay on the same page, so that it builds up a history.
         if (random.oneIn(3)) {
-            pageFromEnd = random.nextInt(bounds.vas() / 2);
+            pageFromEnd = random.nextInt(activities.rangePages());
         }
         Goal goal = activities.goalOf(new Activity(kind, mm, pageFromEnd), m);
         boolean suspendsEarly = random.oneIn(4);
-        int folioPages = 1 << bounds.order();
-        int steps = suspendsEarly ? 1 + random.nextInt(2 + folioPages) : Activities.MAX_ACTIVITY_STEPS;
+        int steps = suspendsEarly ? drawStepsBeforeSuspension() : Activities.MAX_ACTIVITY_STEPS;
         boolean isUnfinished = takeStepsUpTo(goal, steps);
         if (isUnfinished) {
             suspended.add(goal);
         }
     }
 
-    /**
-     * Either resumes one suspended activity, or ends all calls in progress. If the latter ends a reclaim, the folio
-     * stays in the swap cache.
-     */
+    /** Draws 1 to 3 steps for a single page. An activity on a large folio is longer, and may get further. */
+    private int drawStepsBeforeSuspension() {
+        int folioPages = 1 << bounds.order();
+        int maxSteps = 2 + folioPages;
+        return 1 + random.nextInt(maxSteps);
+    }
+
     private void resumeOneOrFinishAll() {
         if (random.nextBoolean()) {
             finishAll();
@@ -165,6 +168,10 @@ public final class ActivityRun {
         }
     }
 
+    /**
+     * Ends all calls in progress. Unlike resuming, this does not complete the suspended activities. For example, a
+     * half-done swap-out leaves its folio in the swap cache.
+     */
     private void finishAll() {
         suspended.clear();
         cleanup.finishCalls();
@@ -193,11 +200,15 @@ public final class ActivityRun {
 
     /** Returns the step, sometimes with an allocation failure injected if it saves tags. */
     private Op maybeFailSave(Op op) {
-        if (!(op instanceof SavesTags save) || random.nextInt(4) >= failingSavesInFour) {
+        if (!(op instanceof SavesTags save)) {
             return op;
         }
-        // Some test modes let the design allocate in its own way. Then the failure may hit a random one of the step's
-        // allocations.
+        boolean injectsFailure = random.nextInt(4) < failuresPerFourSaves;
+        if (!injectsFailure) {
+            return op;
+        }
+        // A loose comparison, such as Compare.REFINEMENT, lets the design allocate in its own way. Then the failure may
+        // hit a random one of the step's allocations.
         boolean failsRandomAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
         Op.Alloc failure = failsRandomAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS;
         Op failingStep = save.withTagalloc(failure);

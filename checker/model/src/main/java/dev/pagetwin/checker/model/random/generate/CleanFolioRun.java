@@ -45,6 +45,9 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     /** The PTEs in a contpte block on arm64 with 4 KB pages. */
     private static final int PTES_PER_REAL_BLOCK = 16;
 
+    private static final int LOWEST_BBM_LEVEL = 0;
+    private static final int HIGHEST_BBM_LEVEL = Cpu.BBM_WITHOUT_ABORTS;
+
     /**
      * Lists the runs for each given CPU whose hardware sets the dirty bit. The runs with blocks of 2 PTEs come first.
      * Blocks of 16 cost more, so they are used only on CPUs with the lowest or the highest level of support for
@@ -54,7 +57,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         List<CleanFolioRun> runs = new ArrayList<>();
         for (int ptesPerBlock : List.of(2, PTES_PER_REAL_BLOCK)) {
             for (Cpu cpu : cpus) {
-                boolean isLowestOrHighestLevel = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
+                boolean isLowestOrHighestLevel =
+                        cpu.bbmLevel() == LOWEST_BBM_LEVEL || cpu.bbmLevel() == HIGHEST_BBM_LEVEL;
                 boolean isWorthTheCost = ptesPerBlock < PTES_PER_REAL_BLOCK || isLowestOrHighestLevel;
                 if (cpu.managesDirty() && isWorthTheCost) {
                     Preset preset = preset(ptesPerBlock).withCpu(cpu);
@@ -156,14 +160,21 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         run.withRaces((op, stateBefore) -> raceFinder.withFailingRace(run.ops(), stateBefore, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
-            // Continue the call with a step that handles a whole batch of PTEs, if one applies.
-            run.takeIfEnabled(new Batch.Protect(MM));
-            run.takeIfEnabled(new Batch.Move(MM));
-            run.takeIfEnabled(new Batch.Fork(MM));
+            continueWithBatchOfPtes(run);
             cleanup.finishCalls();
         }
-        // The cleanup gets random races instead of the sweep.
+        // The cleanup gets only random races, instead of every possible one.
         RandomRaces.enableIn(run, random);
         cleanup.appendReadBackAndTeardown();
+    }
+
+    /**
+     * If the process is in mprotect, mremap or fork, takes that call's step for a whole batch of PTEs. The steps of the
+     * other calls are not enabled, and are skipped.
+     */
+    private static void continueWithBatchOfPtes(LiveRun run) {
+        run.takeIfEnabled(new Batch.Protect(MM));
+        run.takeIfEnabled(new Batch.Move(MM));
+        run.takeIfEnabled(new Batch.Fork(MM));
     }
 }

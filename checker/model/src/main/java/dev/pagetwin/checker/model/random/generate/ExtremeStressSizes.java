@@ -20,7 +20,7 @@ final class ExtremeStressSizes {
     private ExtremeStressSizes() {}
 
     /**
-     * Lists the sizes. Each has a name, a machine, the number of {@code pages} that the run fills, and the number of
+     * Lists the sizes. Each has a name, a machine, the number of pages that the run fills, and the number of
      * {@code steps} to aim for.
      *
      * <p>A machine has {@code mms} processes with {@code vas} virtual pages each, and {@code slots} swap slots.
@@ -33,31 +33,48 @@ final class ExtremeStressSizes {
         Bounds base = minimalMachine(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
         // Page table code never looks at tags, so the contpte machines need only a few tags (granules) in each page.
         Bounds contpte = base.withGranules(FEW_GRANULES);
+        // These three machines keep their tags in ordinary RAM, which is reserved on demand. That tag storage consists
+        // of `blocks` blocks of `blockPages` pages each.
+        Bounds largeTagBlocks = withTagStorage(
+                base.withSizes(/* mms= */ 1, /* vas= */ 544, /* slots= */ 4),
+                /* blocks= */ 2,
+                /* blockPages= */ 9,
+                randomRegionStart(random));
+        Bounds fewTagBlocks = withTagStorage(
+                base.withSizes(/* mms= */ 2, /* vas= */ 8, /* slots= */ 4),
+                /* blocks= */ 3,
+                /* blockPages= */ 1,
+                randomRegionStart(random));
+        Bounds manyTagBlocks = withTagStorage(
+                base.withSizes(/* mms= */ 1, /* vas= */ 72, /* slots= */ 4),
+                /* blocks= */ 68,
+                /* blockPages= */ 1,
+                randomRegionStart(random));
         return List.of(
                 stressSizeFor(
                         "full-swap",
                         base.withSizes(/* mms= */ 2, /* vas= */ 640, /* slots= */ 320),
-                        /* pages= */ 300,
+                        /* pagesToFill= */ 300,
                         /* steps= */ 4500),
                 stressSizeFor(
                         "history",
                         base.withSizes(/* mms= */ 2, /* vas= */ 12, /* slots= */ 8),
-                        /* pages= */ 6,
+                        /* pagesToFill= */ 6,
                         /* steps= */ 40_000),
                 stressSizeFor(
                         "processes",
                         base.withSizes(/* mms= */ Bounds.MAX_MMS, /* vas= */ 4, /* slots= */ 16),
-                        /* pages= */ 3,
+                        /* pagesToFill= */ 3,
                         /* steps= */ 1200),
                 stressSizeFor(
                         "high-numbers",
                         base.withSizes(/* mms= */ 2, /* vas= */ Va.MAX, /* slots= */ 3 * 32_768),
-                        /* pages= */ 24,
+                        /* pagesToFill= */ 24,
                         /* steps= */ 100),
                 stressSizeFor(
                         "many-pages",
                         base.withSizes(/* mms= */ 1, /* vas= */ 1200 * scale, /* slots= */ 2048 * scale),
-                        /* pages= */ 1200 * scale,
+                        /* pagesToFill= */ 1200 * scale,
                         /* steps= */ 100),
                 stressSizeFor(
                         "contpte-history",
@@ -65,7 +82,7 @@ final class ExtremeStressSizes {
                                 .withSizes(/* mms= */ 3, /* vas= */ 48, /* slots= */ 16)
                                 .withOrder(4)
                                 .withCont(16),
-                        /* pages= */ 32,
+                        /* pagesToFill= */ 32,
                         /* steps= */ 4000 * scale),
                 stressSizeFor(
                         "contpte-blocks",
@@ -73,7 +90,7 @@ final class ExtremeStressSizes {
                                 .withSizes(/* mms= */ 1, /* vas= */ 1152, /* slots= */ 16)
                                 .withOrder(4)
                                 .withCont(16),
-                        /* pages= */ 1152,
+                        /* pagesToFill= */ 1152,
                         /* steps= */ 200),
                 stressSizeFor(
                         "contpte-16k",
@@ -81,39 +98,15 @@ final class ExtremeStressSizes {
                                 .withSizes(/* mms= */ 2, /* vas= */ 384, /* slots= */ 1)
                                 .withOrder(7)
                                 .withCont(128),
-                        /* pages= */ 256,
+                        /* pagesToFill= */ 256,
                         /* steps= */ 100),
-                // The remaining machines keep their tags in ordinary RAM, which is reserved on demand. That tag storage
-                // consists of `blocks` blocks of `blockPages` pages each.
-                stressSizeFor(
-                        "full-tag-blocks",
-                        withTagStorage(
-                                        base.withSizes(/* mms= */ 1, /* vas= */ 544, /* slots= */ 4),
-                                        /* blocks= */ 2,
-                                        /* blockPages= */ 9,
-                                        randomRegionStart(random))
-                                .withOrder(5),
-                        /* pages= */ 544,
-                        /* steps= */ 200),
+                stressSizeFor("full-tag-blocks", largeTagBlocks.withOrder(5), /* pagesToFill= */ 544, /* steps= */ 200),
                 stressSizeFor(
                         "tag-block-history",
-                        withTagStorage(
-                                        base.withSizes(/* mms= */ 2, /* vas= */ 8, /* slots= */ 4),
-                                        /* blocks= */ 3,
-                                        /* blockPages= */ 1,
-                                        randomRegionStart(random))
-                                .withOrder(1),
-                        /* pages= */ 6,
+                        fewTagBlocks.withOrder(1),
+                        /* pagesToFill= */ 6,
                         /* steps= */ 4000 * scale),
-                stressSizeFor(
-                        "many-tag-blocks",
-                        withTagStorage(
-                                base.withSizes(/* mms= */ 1, /* vas= */ 72, /* slots= */ 4),
-                                /* blocks= */ 68,
-                                /* blockPages= */ 1,
-                                randomRegionStart(random)),
-                        /* pages= */ 72,
-                        /* steps= */ 100));
+                stressSizeFor("many-tag-blocks", manyTagBlocks, /* pagesToFill= */ 72, /* steps= */ 100));
     }
 
     /** The first frame of the data pages whose tags the tag storage holds. */

@@ -36,6 +36,10 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     private static final MmId MM = MmId.of(0);
     private static final Va START = Va.of(0);
 
+    // The values for LiveRun.compareEvery: compare the states after each step, or leave those comparisons out.
+    private static final int EACH_STEP = 1;
+    private static final int NEVER = Integer.MAX_VALUE;
+
     /**
      * At most this many allocations for each page of the folio are made to fail. A save that allocates more often does
      * so in a loop, and further rounds of that loop would test nothing new.
@@ -87,8 +91,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     public void run(LiveRun run) {
         int subsetsOfPages = 1 << pages();
         for (int taggedPageMask = 1; taggedPageMask < subsetsOfPages; taggedPageMask++) {
-            // Some test modes let the design allocate in its own way. Under the others it must allocate as pagetwin's
-            // reference implementation does: once for each tagged page.
+            // A loose comparison, such as Compare.REFINEMENT, lets the design allocate in its own way. Otherwise it
+            // must allocate as pagetwin's reference implementation does: once for each tagged page.
             boolean allocatesInOwnWay = run.twin().comparison().permitsDesignChoices();
             int maxAllocations =
                     allocatesInOwnWay ? MAX_ALLOCATIONS_PER_PAGE * pages() : Integer.bitCount(taggedPageMask);
@@ -118,7 +122,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
      * Maps and tags the folio, swaps it out with the failure injected, and cleans up. Returns the most allocations that
      * one save has tried, or 0 if the run cannot go on.
      */
-    private int runCase(LiveRun run, int taggedPageMask, boolean savedBefore, Op.Alloc failing) {
+    private int runCase(LiveRun run, int taggedPageMask, boolean savedBefore, Op.Alloc allocationFailure) {
         // Stop if the previous case has failed, or has left calls, pages or slots behind.
         if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
             return 0;
@@ -126,7 +130,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         Activities activities = new Activities(preset.bounds());
         Cleanup cleanup = Cleanup.of(run);
         // Comparing the design's whole state with the specification's is slow. Do that only during the swap-out.
-        run.compareEvery(Integer.MAX_VALUE);
+        run.compareEvery(NEVER);
         run.takeIfEnabled(activities.ofProcess().mmap(MM, /* mte= */ false));
         run.takeStepsOf(activities.ofProcess().write(MM, START));
         storeTags(run, activities, taggedPageMask);
@@ -135,10 +139,10 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
             run.takeStepsOf(activities.goalOf(new Activity(Kind.WRITE_BACK, MM), run.machine()));
             storeTags(run, activities, taggedPageMask);
         }
-        run.compareEvery(1);
+        run.compareEvery(EACH_STEP);
         Goal reclaim = activities.goalOf(new Activity(Kind.SWAP_OUT, MM), run.machine());
-        int allocations = swapOut(run, reclaim, failing);
-        run.compareEvery(Integer.MAX_VALUE);
+        int allocations = swapOut(run, reclaim, allocationFailure);
+        run.compareEvery(NEVER);
         // Read back and free all memory, but keep the process alive for the next case.
         cleanup.appendWithSurvivor(MM);
         return allocations;
@@ -158,18 +162,23 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
      * Takes the steps that {@code reclaim} yields, and injects the failure into each step that saves tags. Returns the
      * most allocations that such a step has tried.
      */
-    private static int swapOut(LiveRun run, Goal reclaim, Op.Alloc failing) {
+    private static int swapOut(LiveRun run, Goal reclaim, Op.Alloc allocationFailure) {
         int allocations = 0;
         boolean lastStepSucceeded = true;
         for (Op op = reclaim.next(run.machine()); op != null && lastStepSucceeded; op = reclaim.next(run.machine())) {
-            Op injected = op instanceof SavesTags save ? save.withTagalloc(failing) : op;
-            // guard() is null if the specification accepts the step.
-            boolean injects = op instanceof SavesTags && injected.guard(run.machine()) == null && run.allows(injected);
-            lastStepSucceeded = run.take(injects ? injected : op);
-            if (injects) {
+            Op failingSave = op instanceof SavesTags save ? save.withTagalloc(allocationFailure) : null;
+            if (failingSave != null && canTake(run, failingSave)) {
+                lastStepSucceeded = run.take(failingSave);
                 allocations = Math.max(allocations, run.twin().implementation().allocationsOfLastStep());
+            } else {
+                lastStepSucceeded = run.take(op);
             }
         }
         return allocations;
+    }
+
+    private static boolean canTake(LiveRun run, Op op) {
+        boolean specificationAccepts = op.guard(run.machine()) == null;
+        return specificationAccepts && run.allows(op);
     }
 }

@@ -52,8 +52,7 @@ public final class Generator {
             List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
                 List<@Nullable Object> values = domain.apply(arg);
-                if (isListed(restrictedArguments, kind, arg)) {
-                    // The preset allows only some values of this argument.
+                if (isRestricted(kind, arg, restrictedArguments)) {
                     values.removeIf(value -> !preset.enables(kind, arg, value));
                 }
                 valuesByArgument.add(values);
@@ -66,9 +65,9 @@ public final class Generator {
         }
     }
 
-    /** Whether an argument is in a set with entries such as "mmap len". */
-    private static boolean isListed(Set<String> arguments, OpKind kind, OpKind.Arg arg) {
-        return !arguments.isEmpty() && arguments.contains(kind.name() + " " + arg.name());
+    /** Whether the preset allows only some values of an argument. It names such arguments in the form "mmap len". */
+    private static boolean isRestricted(OpKind kind, OpKind.Arg arg, Set<String> restrictedArguments) {
+        return !restrictedArguments.isEmpty() && restrictedArguments.contains(kind.name() + " " + arg.name());
     }
 
     /** Starts a run whose configuration is drawn from the seed. */
@@ -76,7 +75,10 @@ public final class Generator {
         return randomRun(seed, op -> true);
     }
 
-    /** Starts a run that draws only steps which {@code allowed} accepts, as far as possible. */
+    /**
+     * Starts a run that draws steps which {@code allowed} accepts. If it finds none, or tests a rejection, it may draw
+     * any step of the preset.
+     */
     RandomRun randomRun(long seed, Predicate<Op> allowed) {
         return new RandomRun(RandomNumbers.of(seed), allowed);
     }
@@ -140,7 +142,7 @@ public final class Generator {
         private final int length;
 
         /** While there is no current goal, one in so many steps picks a new one. */
-        private final int goalOneIn;
+        private final int stepsPerNewGoal;
 
         private Goal goal = Goal.REACHED;
 
@@ -152,16 +154,17 @@ public final class Generator {
             this.random = random;
             // A goal may take only steps that this generator could also draw.
             this.goals = new RandomGoals(preset, allowed.and(Generator.this::canDraw), random);
-            // Two nested draws make short runs more likely than long ones.
-            this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
+            // Drawing the upper limit first makes short runs more likely than long ones.
+            int maxExtraSteps = random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH);
+            this.length = MIN_RUN_LENGTH + random.nextInt(maxExtraSteps + 1);
             // One in so many draws may pick a step with an injected failure, such as a failed allocation.
-            int failsOneIn = random.oneIn(4) ? 2 : 8;
+            int drawsPerFailure = random.oneIn(4) ? 2 : 8;
             // A run that favours races leaves calls unfinished for long, so that other steps interleave with them.
             boolean favoursRaces = random.oneIn(3);
             // Such a run picks few goals, so that more of its steps are drawn by weight.
-            this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
+            this.stepsPerNewGoal = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
             int[] weights = WeightedStepDraw.drawWeights(preset, tables, favoursRaces, random);
-            this.weightedDraw = new WeightedStepDraw(tables, weights, failsOneIn, allowed, goals, random);
+            this.weightedDraw = new WeightedStepDraw(tables, weights, drawsPerFailure, allowed, goals, random);
         }
 
         /** How many steps a run from boot should have. */
@@ -194,7 +197,7 @@ public final class Generator {
          */
         public Op next(Machine m) {
             Op op = continueGoal(m);
-            if (op == null && random.oneIn(goalOneIn)) {
+            if (op == null && random.oneIn(stepsPerNewGoal)) {
                 op = beginNewGoal(m);
             }
             if (op == null) {

@@ -81,17 +81,31 @@ record InterruptedRun(
     }
 
     /**
-     * The combinations of test parameters that this run covers, for the {@link InterruptedRunSelector}. Most are pairs,
-     * such as {@code [SHMEM, ASYNC]}, and a few are longer.
+     * What this run contributes to pairwise testing: each pair of its parameter values, such as {@code [SHMEM, ASYNC]}
+     * or {@code [SHMEM, victim]}. The {@link InterruptedRunSelector} puts these lists into a set, and only ever
+     * compares them.
      */
     List<List<Object>> testedCombinations() {
         // The history lists the activities that led to the start state.
-        List<Object> ownParameters = List.of(start.history(), victim);
-        List<List<Object>> combinations = new ArrayList<>(situation.testedPairs(ownParameters));
+        List<Object> historyAndVictim = List.of(start.history(), victim);
+        List<List<Object>> combinations = new ArrayList<>(situation.testedPairs(historyAndVictim));
         if (hasDoubleInterruptions) {
+            // A run with single interruptions lacks this entry, and so cannot be selected in place of this run.
             combinations.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
         }
         return combinations;
+    }
+
+    /**
+     * Like {@link #testedCombinations}, but lists triples: the history, the victim, and a property of the situation
+     * that selects a path through the generic mm code, such as shmem.
+     */
+    List<List<Object>> testedCodePaths() {
+        List<List<Object>> triples = new ArrayList<>();
+        for (Object property : situation.valuesThatSelectCodePaths()) {
+            triples.add(List.of(start.history(), victim, property));
+        }
+        return triples;
     }
 
     /** A rough estimate, from which the default budget of a search is computed. */
@@ -104,7 +118,7 @@ record InterruptedRun(
 
     @Override
     public void run(LiveRun run) {
-        Cleanup cleanup = createCleanup(run);
+        Cleanup cleanup = new Cleanup(run, new GoalsWithDataInTagStorage(run, preset, situation));
         int previousPoint = 0;
         for (Case testCase : planCases()) {
             boolean isFirstCaseAtThisPoint = testCase.interruptedAfter() > previousPoint;
@@ -126,7 +140,7 @@ record InterruptedRun(
      */
     private void takeStepsOfCase(LiveRun run, Case testCase, boolean isFirstCaseAtThisPoint) {
         // All cases that interrupt the victim at the same point begin with the same steps. Comparing the states of the
-        // two models is costly, so only the first of these cases does it there.
+        // two models is costly, so these shared steps are compared only once.
         run.compareEvery(isFirstCaseAtThisPoint ? EACH_STEP : NEVER);
         start.steps().forEach(run::takeIfEnabled);
         testCase.stepsBeforeInterruption().forEach(run::takeIfEnabled);
@@ -136,17 +150,22 @@ record InterruptedRun(
     }
 
     /**
-     * On some machines, a block of frames for tags may hold ordinary data while no tags need it. A cleanup tests that
-     * by storing data in such blocks. This cleanup uses the frames of each block that the situation names.
+     * On some machines, the frames for tags may hold ordinary data while no tags need them. To test that, the cleanup
+     * stores data in some frames of each block of tag storage. This class makes it use the frames that the situation
+     * names, instead of always the first.
      */
-    private Cleanup createCleanup(LiveRun run) {
-        KernelGoals goals = new KernelGoals(preset.bounds(), run::allows) {
-            @Override
-            protected List<Integer> framesForData(int blockPages) {
-                return situation.tagStorage().framesWithData;
-            }
-        };
-        return new Cleanup(run, goals);
+    private static final class GoalsWithDataInTagStorage extends KernelGoals {
+        private final List<Integer> frameIndexes;
+
+        GoalsWithDataInTagStorage(LiveRun run, Preset preset, RaceSituation situation) {
+            super(preset.bounds(), run::allows);
+            this.frameIndexes = situation.tagStorage().framesWithData;
+        }
+
+        @Override
+        protected List<Integer> framesForData(int blockPages) {
+            return frameIndexes;
+        }
     }
 
     // ---- planning the cases on the specification
@@ -173,8 +192,13 @@ record InterruptedRun(
         Set<List<Op>> interruptions = new LinkedHashSet<>();
         for (Activity activity : activities.candidatesIn(suspended)) {
             Simulation first = activities.simulateActivity(activity, suspended);
-            // Leave out an activity that changes nothing, or that only continues the victim.
-            if (first.endState().equals(suspended) || first.steps().get(0).equals(nextVictimStep)) {
+            boolean changesNothing = first.endState().equals(suspended);
+            if (changesNothing) {
+                continue;
+            }
+            // An activity that begins with the victim's own next step would continue the victim, and not interrupt it.
+            Op openingStep = first.steps().get(0);
+            if (openingStep.equals(nextVictimStep)) {
                 continue;
             }
             interruptions.add(first.steps());

@@ -35,54 +35,55 @@ record InterruptedRunSelector(Design design) {
     /** The most activities in a history. */
     private static final int MAX_HISTORY_LENGTH = 3;
 
+    /** A history of one activity is enough to swap the folio out, and gives far fewer runs. */
+    private static final int SHORT_HISTORY_LENGTH = 1;
+
+    /** The {@link Design#stepCost} of the built-in implementation. A design written in C has a higher one. */
+    private static final int STEP_COST_OF_REFERENCE = 1;
+
     List<InterruptedRun> select() {
-        List<InterruptedRun> swapFaultRuns = swapFaultRuns();
-        List<InterruptedRun> runs = new ArrayList<>(swapFaultRuns);
-        runs.addAll(runsForCombinationsMissingFrom(swapFaultRuns));
+        List<InterruptedRun> runs = new ArrayList<>(swapFaultRuns());
+        Set<List<Object>> covered = new HashSet<>();
+        runs.forEach(run -> covered.addAll(combinationsThatCount(run)));
+
+        // Add a few more runs, which together cover the remaining combinations.
+        runs.addAll(PairwiseSelection.chooseCovering(candidateRuns(), run -> newCombinationsOf(run, covered)));
         return runs;
     }
 
     /** Swap faults on a private page: with and without tags, with each kind of neighbouring folio and swap device. */
     private List<InterruptedRun> swapFaultRuns() {
         return RaceSituation.ofPrivatePages(this::designSupports).stream()
-                .filter(this::designHasOwnSwapCode)
-                .flatMap(situation -> allRunsIn(situation, /* maxHistoryLength= */ 1).stream())
+                .filter(situation -> !designNeedsDynamicTagStorage(situation))
+                .flatMap(situation -> allRunsIn(situation, SHORT_HISTORY_LENGTH).stream())
                 .filter(InterruptedRun::interruptsSwapFault)
                 .toList();
     }
 
-    /** Chooses a few runs that together cover the combinations which the given runs do not cover. */
-    private List<InterruptedRun> runsForCombinationsMissingFrom(List<InterruptedRun> selected) {
-        Set<List<Object>> covered = new HashSet<>();
-        selected.forEach(run -> covered.addAll(combinationsOf(run)));
-
+    /** The runs from which pairwise testing chooses. */
+    private List<InterruptedRun> candidateRuns() {
         List<InterruptedRun> candidates = new ArrayList<>();
         for (RaceSituation situation : RaceSituation.coveringAllPairs(this::designSupports)) {
-            int maxHistoryLength = designHasOwnSwapCode(situation) ? MAX_HISTORY_LENGTH : 1;
+            int maxHistoryLength = designNeedsDynamicTagStorage(situation) ? SHORT_HISTORY_LENGTH : MAX_HISTORY_LENGTH;
             candidates.addAll(allRunsIn(situation, maxHistoryLength));
         }
-        return PairwiseSelection.chooseCovering(candidates, run -> combinationsNotIn(covered, run));
+        return candidates;
     }
 
-    private List<List<Object>> combinationsNotIn(Set<List<Object>> covered, InterruptedRun run) {
-        return combinationsOf(run).stream()
+    private List<List<Object>> newCombinationsOf(InterruptedRun run, Set<List<Object>> covered) {
+        return combinationsThatCount(run).stream()
                 .filter(combination -> !covered.contains(combination))
                 .toList();
     }
 
     /**
-     * The combinations that a run covers.
-     *
-     * <p>Some designs only supply hooks, like {@code arch_swap_restore()}. Others also change the generic mm code, and
-     * need more tests. For those designs the list also has triples: a history, a victim, and a property of the
-     * situation that selects a path through the generic code, such as shmem.
+     * Some designs only supply hooks, like {@code arch_swap_restore()}. Others also change the generic mm code, so for
+     * them the paths through that code count too.
      */
-    private List<List<Object>> combinationsOf(InterruptedRun run) {
+    private List<List<Object>> combinationsThatCount(InterruptedRun run) {
         List<List<Object>> combinations = new ArrayList<>(run.testedCombinations());
         if (!design.hasOnlyHooks()) {
-            for (Object value : run.situation().valuesThatSelectCodePaths()) {
-                combinations.add(List.of(run.start().history(), run.victim(), value));
-            }
+            combinations.addAll(run.testedCodePaths());
         }
         return combinations;
     }
@@ -92,12 +93,12 @@ record InterruptedRunSelector(Design design) {
     }
 
     /**
-     * Some designs have no swap code, and only manage dynamic tag storage (memory for tags that is reserved on demand).
-     * They can be recognised because they refuse a machine without such storage.
+     * Whether the design would refuse the situation's machine without dynamic tag storage (memory for tags that is
+     * reserved on demand). Such a design only manages that storage. It has no swap code, and so needs fewer runs.
      */
-    private boolean designHasOwnSwapCode(RaceSituation situation) {
+    private boolean designNeedsDynamicTagStorage(RaceSituation situation) {
         Bounds withoutDynamicTagStorage = situation.bounds().withRegions(List.of());
-        return designSupports(withoutDynamicTagStorage);
+        return !designSupports(withoutDynamicTagStorage);
     }
 
     /** One run for each start state and each victim in that state. */
@@ -153,11 +154,9 @@ record InterruptedRunSelector(Design design) {
      * for the simplest situation, and only for a design whose steps are fast.
      */
     private boolean getsTwoInterruptions(RaceSituation situation, Activity victim) {
-        // stepCost() is 1 for a design as fast as the built-in implementation, and higher for a design written in C.
-        boolean hasFastSteps = design.stepCost() == 1;
-        // An asynchronous device adds steps only to a swap-out. For any other victim, a run with that device would only
-        // repeat the run with the synchronous device.
-        boolean addsNewCases = situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT;
-        return situation.isPlain() && hasFastSteps && addsNewCases;
+        boolean hasFastSteps = design.stepCost() == STEP_COST_OF_REFERENCE;
+        // An asynchronous device adds steps only to a swap-out.
+        boolean repeatsRunOnSyncDevice = situation.device() != Device.SYNC && victim.kind() != Kind.SWAP_OUT;
+        return situation.isPlain() && hasFastSteps && !repeatsRunOnSyncDevice;
     }
 }

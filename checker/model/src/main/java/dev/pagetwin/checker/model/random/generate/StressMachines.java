@@ -79,10 +79,10 @@ final class StressMachines {
     /**
      * Describes a stress run on this machine, and allows it the operations that suit the machine.
      *
-     * @param pages the number of pages that the run fills
+     * @param pagesToFill the number of pages that the run fills
      * @param steps the number of steps that the run aims for
      */
-    static StressSize stressSizeFor(String name, Bounds bounds, int pages, int steps) {
+    static StressSize stressSizeFor(String name, Bounds bounds, int pagesToFill, int steps) {
         boolean hasContpte = bounds.cont() > 1; // cont() is the number of PTEs in a contpte block
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
         Set<String> paths = new HashSet<>(hasContpte ? CONTPTE_PATHS : PATHS);
@@ -91,7 +91,7 @@ final class StressMachines {
         }
         String presetName = StressSize.PRESET_NAME_PREFIX + name;
         Preset preset = new Preset(presetName, /* description= */ "real sizes", bounds, paths, EXCLUDED_OPERATIONS);
-        return new StressSize(preset, pages, steps);
+        return new StressSize(preset, pagesToFill, steps);
     }
 
     /**
