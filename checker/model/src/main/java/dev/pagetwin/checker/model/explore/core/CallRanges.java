@@ -60,7 +60,7 @@ final class CallRanges {
      * @param after the full specification's state after the call
      * @param core the core's view of that state
      */
-    static boolean isComplete(@Nullable Call call, MmId mm, Machine after, TaggedSwap core) {
+    static boolean hasReachedEveryPte(@Nullable Call call, MmId mm, Machine after, TaggedSwap core) {
         for (Address address : core.ptes().keySet()) {
             if (address.mm().equals(mm) && isLeftOut(call, address, after, core)) {
                 return false;

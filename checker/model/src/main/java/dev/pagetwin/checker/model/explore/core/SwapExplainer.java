@@ -91,7 +91,7 @@ public final class SwapExplainer {
     /** Whether the process is back from its call, although the call has missed a PTE in its range. */
     private static boolean endedWithPtesLeft(@Nullable Call call, MmId mm, Machine machineAfter, TaggedSwap coreAfter) {
         boolean hasEnded = machineAfter.alive(mm) && machineAfter.mm(mm).call() == null;
-        return hasEnded && !CallRanges.isComplete(call, mm, machineAfter, coreAfter);
+        return hasEnded && !CallRanges.hasReachedEveryPte(call, mm, machineAfter, coreAfter);
     }
 
     /**

@@ -61,12 +61,12 @@ public final class AnnotatedBits extends Bits {
     }
 
     /** The index just after a section's last id. Like all indexes of ids, it refers to the parallel arrays. */
-    int endIdIndex(int section) {
-        return firstIdIndex(section + 1);
+    int indexAfterLastIdIn(int section) {
+        return indexOfFirstIdIn(section + 1);
     }
 
     /** The index of a section's first id. For the section after the last, this is the total number of ids. */
-    int firstIdIndex(int section) {
+    int indexOfFirstIdIn(int section) {
         return section == sectionCount ? idCount : sectionFirstIds[section];
     }
 
@@ -82,7 +82,7 @@ public final class AnnotatedBits extends Bits {
     /** Appends a section to {@code out}, renumbering its ids with {@code newIds[kind][id]}. */
     void copySection(int section, int[][] newIds, Bits out) {
         int from = sectionOffsets[section];
-        for (int i = firstIdIndex(section); i < endIdIndex(section); i++) {
+        for (int i = indexOfFirstIdIn(section); i < indexAfterLastIdIn(section); i++) {
             int newId = newIds[idKinds[i]][ids[i]];
             if (newId != ids[i]) {
                 // Copy the bits up to this id, then write the new id in its place.

@@ -106,7 +106,7 @@ public final class Canonicalizer {
     /** Computes what does not depend on the choice of new ids. */
     private void prepareForNewState(@Nullable HiddenState hidden) {
         sections.setHiddenState(hidden);
-        frameAndSlotNumbering.findLinks();
+        frameAndSlotNumbering.findSlotsAndPartners();
         for (int mm = 0; mm < mmHashes.length; mm++) {
             mmHashes[mm] = sections.hashOfMmWithoutIds(mm);
         }
@@ -148,7 +148,7 @@ public final class Canonicalizer {
 
     private void appendOldIds(BitSet idKindsToKeep) {
         for (int kind = idKindsToKeep.nextSetBit(0); kind >= 0; kind = idKindsToKeep.nextSetBit(kind + 1)) {
-            for (int oldId : renumbering.oldIds(kind)) {
+            for (int oldId : renumbering.oldIdsInNewOrder(kind)) {
                 currentEncoding.put(oldId, Short.SIZE);
             }
         }

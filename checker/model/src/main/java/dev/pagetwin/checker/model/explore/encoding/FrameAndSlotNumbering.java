@@ -42,13 +42,13 @@ final class FrameAndSlotNumbering {
      * Finds each frame's slot in the swap cache, and its partner in a migration. Call this once for each state, before
      * {@link #assignAll}.
      */
-    void findLinks() {
+    void findSlotsAndPartners() {
         Arrays.fill(slotOfFrame, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
         for (int frame = 0; frame < slotOfFrame.length; frame++) {
             int section = sections.sectionOfFrame(frame);
             // The only slot in a frame's section is its swap slot, and the only frame is its migration target.
-            for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
+            for (int i = state.indexOfFirstIdIn(section); i < state.indexAfterLastIdIn(section); i++) {
                 int kind = state.kindAt(i);
                 int id = state.idAt(i);
                 if (kind == IdKinds.SLOT) {
@@ -72,7 +72,7 @@ final class FrameAndSlotNumbering {
 
     /** Assigns the frames and slots that PTEs, calls in progress and the shmem file's page cache refer to. */
     private void assignUsedByProcessesAndFile() {
-        for (int mm : renumbering.oldIds(IdKinds.MM)) {
+        for (int mm : renumbering.oldIdsInNewOrder(IdKinds.MM)) {
             assignReferencedBy(sections.sectionOfMm(mm));
         }
         assignReferencedBy(sections.sectionOfFile());
@@ -95,7 +95,7 @@ final class FrameAndSlotNumbering {
 
     /** Assigns the frames and slots that a section refers to, in their order there. */
     private void assignReferencedBy(int section) {
-        for (int i = state.firstIdIndex(section); i < state.endIdIndex(section); i++) {
+        for (int i = state.indexOfFirstIdIn(section); i < state.indexAfterLastIdIn(section); i++) {
             if (state.kindAt(i) != IdKinds.MM) {
                 renumbering.assignIfUnassigned(state.kindAt(i), state.idAt(i));
             }

@@ -68,7 +68,7 @@ final class Renumbering {
     }
 
     /** The old ids of a kind, indexed by their new ids. */
-    int[] oldIds(int kind) {
+    int[] oldIdsInNewOrder(int kind) {
         return oldIds[kind];
     }
 

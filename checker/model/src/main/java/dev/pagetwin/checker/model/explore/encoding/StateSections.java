@@ -99,17 +99,17 @@ final class StateSections {
         if (hidden == null) {
             return;
         }
-        for (int frame : renumbering.oldIds(IdKinds.FRAME)) {
+        for (int frame : renumbering.oldIdsInNewOrder(IdKinds.FRAME)) {
             putHiddenStateOfFrame(hidden, frame, out);
         }
-        for (int slot : renumbering.oldIds(IdKinds.SLOT)) {
+        for (int slot : renumbering.oldIdsInNewOrder(IdKinds.SLOT)) {
             putHiddenStateOfSlot(hidden, slot, out);
         }
     }
 
     /** Copies the sections of all address spaces, frames or slots, as {@code kind} says, in their new order. */
     private void copySections(int kind, int firstSection, Renumbering renumbering, Bits out) {
-        for (int oldId : renumbering.oldIds(kind)) {
+        for (int oldId : renumbering.oldIdsInNewOrder(kind)) {
             state.copySection(firstSection + oldId, renumbering.newIdsByKind(), out);
         }
     }

@@ -102,8 +102,8 @@ final class ChunkExpander implements Sink {
         expander.expand(this);
         int transitionCount = nextOrdinal;
         // A SuccessorOrigin has only a limited number of bits for the ordinal.
-        if (transitionCount > SuccessorOrigin.MAX_ORDINALS) {
-            throw new IllegalStateException("a state has more than " + SuccessorOrigin.MAX_ORDINALS + " successors");
+        if (transitionCount > SuccessorOrigin.MAX_TRANSITIONS) {
+            throw new IllegalStateException("a state has more than " + SuccessorOrigin.MAX_TRANSITIONS + " successors");
         }
         statistics.transitions += transitionCount;
     }

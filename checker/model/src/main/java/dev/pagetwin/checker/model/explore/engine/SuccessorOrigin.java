@@ -12,7 +12,7 @@ package dev.pagetwin.checker.model.explore.engine;
 final class SuccessorOrigin {
     private static final int ACTION_BITS = 12;
     private static final int ORDINAL_BITS = 24;
-    static final int MAX_ORDINALS = 1 << ORDINAL_BITS;
+    static final int MAX_TRANSITIONS = 1 << ORDINAL_BITS;
 
     private SuccessorOrigin() {}
 
@@ -25,7 +25,7 @@ final class SuccessorOrigin {
     }
 
     static int ordinalOf(long origin) {
-        return (int) (origin >>> ACTION_BITS) & (MAX_ORDINALS - 1);
+        return (int) (origin >>> ACTION_BITS) & (MAX_TRANSITIONS - 1);
     }
 
     static int actionOf(long origin) {
