@@ -67,7 +67,7 @@ record UserDesignBooter(
         // or manage the memory for tags call the design's hooks, if the design has such hooks.
         Paths paths = HookWiring.paths(calledHooks, design.getClass(), services::add);
         // ArchHooks save and restore tags. If the design lacks them, use pagetwin's own.
-        ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile());
+        ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooksFor(bounds.profile());
         // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.
         Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);
         services.add(kernel.tagAccess());

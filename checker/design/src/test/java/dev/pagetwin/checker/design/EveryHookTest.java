@@ -88,7 +88,7 @@ class EveryHookTest {
             }
             Kernel kernel = Reference.bootWithStaleTags(
                     bounds,
-                    hooks instanceof ArchHooks tags ? tags : Reference.hooks(bounds.profile()),
+                    hooks instanceof ArchHooks tags ? tags : Reference.hooksFor(bounds.profile()),
                     HookWiring.paths(hooks, type, service -> {}));
             LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
             planned.script().accept(run.skippingInvariantsWhileEqual().limitedTo(planned.maxSteps()));

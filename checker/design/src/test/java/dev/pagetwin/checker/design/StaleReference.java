@@ -16,6 +16,6 @@ record StaleReference() implements Design {
 
     @Override
     public Kernel boot(Bounds bounds) {
-        return Reference.bootWithStaleTags(bounds, Reference.hooks(bounds.profile()), Paths.REFERENCE);
+        return Reference.bootWithStaleTags(bounds, Reference.hooksFor(bounds.profile()), Paths.REFERENCE);
     }
 }

@@ -37,7 +37,7 @@ public class Mte2020 extends MteSwapTags {
     public void shmemSwapIn(int offset, @SlotNo int slot, @PfnNo int pfn) {
         byte[] packed = savedTags(slot);
         if (packed != null) {
-            flag(pfn, () -> env().writeTags(pfn, packed));
+            writeTagsAndSetFlag(pfn, () -> env().writeTags(pfn, packed));
         }
     }
 
@@ -48,7 +48,7 @@ public class Mte2020 extends MteSwapTags {
     private void syncTags(long oldPte, @PfnNo int pfn) {
         byte[] packed = PteCodec.isSwap(oldPte) ? savedTags(slot(oldPte)) : null;
         if (packed != null && (restoresTwice() || !env().tagged(pfn))) {
-            flag(pfn, () -> env().writeTags(pfn, packed));
+            writeTagsAndSetFlag(pfn, () -> env().writeTags(pfn, packed));
         } else {
             clearTags(pfn);
         }
@@ -64,7 +64,7 @@ public class Mte2020 extends MteSwapTags {
     }
 
     /** Sets {@code PG_mte_tagged}, and only then writes the tags. A repaired subclass reverses the order. */
-    protected void flag(@PfnNo int pfn, Runnable writeTags) {
+    protected void writeTagsAndSetFlag(@PfnNo int pfn, Runnable writeTags) {
         env().setTagged(pfn);
         writeTags.run();
     }
@@ -73,12 +73,12 @@ public class Mte2020 extends MteSwapTags {
     @Override
     public void clearTags(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {
-            flag(pfn, () -> env().zeroTags(pfn));
+            writeTagsAndSetFlag(pfn, () -> env().zeroTags(pfn));
         }
     }
 
     @Override
     protected void copyTags(@PfnNo int to, @PfnNo int from) {
-        flag(to, () -> env().copyTags(to, from));
+        writeTagsAndSetFlag(to, () -> env().copyTags(to, from));
     }
 }

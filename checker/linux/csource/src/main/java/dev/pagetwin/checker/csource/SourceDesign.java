@@ -298,7 +298,7 @@ public final class SourceDesign implements Design {
     /** The functions through which core mm has the architecture save, restore and copy tags. */
     private ArchHooks newArchHooks(Bounds bounds) {
         return switch (tagCode) {
-            case NONE -> Reference.hooks(bounds.profile());
+            case NONE -> Reference.hooksFor(bounds.profile());
             case MTE_RAM_ONLY -> new PagesInC(compilerFor(Shim.TAGS));
             case MTE_STORE -> newMteStore(compilerFor(Shim.TAGS));
             case ADI_STORE -> newAdiStore(compilerFor(Shim.ADI));

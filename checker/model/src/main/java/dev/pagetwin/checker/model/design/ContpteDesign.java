@@ -79,6 +79,6 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
      */
     @Override
     public Kernel boot(Bounds bounds) {
-        return Reference.boot(bounds.withCont(bounds.contPtes()), Reference.hooks(bounds.profile()), paths);
+        return Reference.boot(bounds.withCont(bounds.contPtes()), Reference.hooksFor(bounds.profile()), paths);
     }
 }

@@ -31,11 +31,11 @@ public final class Designs {
                     Mte2020Design.FIXED,
                     "The 2020 series, with PG_mte_tagged set last, a tag lock and no second restore."),
             new Entry(
-                    Mte2020Design.IMPLICIT,
+                    Mte2020Design.SLOT_FREED_FIRST,
                     "arm64 MTE as in 6.1.20, which frees the swap slot before it sets the PTE."),
             new Entry(Mte2020Design.CACHED, "arm64 MTE, with tags restored while the page is in the swap cache."),
             new Entry(
-                    Mte2020Design.CACHED_ONLY,
+                    Mte2020Design.CACHED_UNHOOKED,
                     "mte-cached without a hook for clean pages dropped from the swap cache."),
             new Entry(AdiDesign.POSTED, "SPARC ADI as merged."),
             new Entry(AdiDesign.CHECK_FIRST, "SPARC ADI as merged, but checking for pins before saving the tags."),

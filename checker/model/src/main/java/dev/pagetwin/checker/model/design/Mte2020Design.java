@@ -37,14 +37,14 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
      * The design as in Linux 6.1.20 to 6.1.51. It is like {@link #FIXED}, but a swap-in frees the swap slot before it
      * sets the PTE. The tags are restored only implicitly, as a side effect of setting the PTE, which is then too late.
      */
-    public static final Design IMPLICIT =
+    public static final Design SLOT_FREED_FIRST =
             new Mte2020Design("mte-implicit", RestoredOnce::new, Paths.REFERENCE.with(SwapIn.class, FreedFirst::new));
 
     /** Restores a page's tags as soon as the page is read into the swap cache, and frees the saved copy. */
     public static final Design CACHED = new Mte2020Design("mte-cached", MteCached::new, Paths.REFERENCE);
 
     /** Like {@link #CACHED}, but does not save the tags again when a clean page is dropped from the swap cache. */
-    public static final Design CACHED_ONLY = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
+    public static final Design CACHED_UNHOOKED = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
 
     /** Tags are saved at writeback. There is no scrubbing: a zeroed page gets zero tags only in a tagged VMA. */
     @Override
@@ -66,7 +66,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     /** Writes the tags first, and sets PG_mte_tagged afterwards. */
     private static class FlagLast extends Mte2020 {
         @Override
-        protected void flag(int pfn, Runnable writeTags) {
+        protected void writeTagsAndSetFlag(int pfn, Runnable writeTags) {
             writeTags.run();
             env().setTagged(pfn);
         }

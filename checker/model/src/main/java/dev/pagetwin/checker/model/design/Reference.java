@@ -33,7 +33,7 @@ import java.util.function.Function;
  */
 public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths paths) implements Design {
     /** The design that agrees with the specification. */
-    public static final Reference MTE = new Reference("mte", Reference::hooks, Paths.REFERENCE);
+    public static final Reference MTE = new Reference("mte", Reference::hooksFor, Paths.REFERENCE);
 
     /**
      * A copy in which the kernel's class {@code part} is replaced by the object that {@code replacement} creates.
@@ -71,7 +71,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
      * The reference's architecture code for a profile. If the profile says "scrub", every zeroed page gets zero tags,
      * and not only a page of a tagged VMA.
      */
-    public static ArchHooks hooks(Profile profile) {
+    public static ArchHooks hooksFor(Profile profile) {
         return switch (profile.save()) {
             case WRITEBACK -> profile.scrub() ? new MteScrubbing() : new MteSwapTags();
             case UNMAP -> new MteSaveAtUnmap(profile.scrub());

@@ -27,7 +27,7 @@ public final class TagStorageDesign {
      */
     public static final Design V2 = new Reference(
             "tagstorage-v2",
-            Reference::hooks,
+            Reference::hooksFor,
             Paths.REFERENCE
                     .with(TagStorage.class, k -> new TagStorageV2(k.geometry, k.tuning.claim(), k.frames))
                     .with(Storage.class, StorageV2::new)
@@ -42,7 +42,7 @@ public final class TagStorageDesign {
     /** Version 3 of the series. */
     public static final Design V3 = new Reference(
             "tagstorage-v3",
-            Reference::hooks,
+            Reference::hooksFor,
             Paths.REFERENCE.with(TagStorage.class, k -> new TagStorageV3(k.geometry, k.tuning.claim(), k.frames)));
 
     private TagStorageDesign() {}

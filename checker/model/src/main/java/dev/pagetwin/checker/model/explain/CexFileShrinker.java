@@ -28,7 +28,7 @@ public final class CexFileShrinker {
         // the file. An older pagetwin may have written the file, and missed some of the properties that the steps
         // break.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
-        FailureIdentity identity = FailureIdentity.of(CounterexampleDrafts.requireFailure(replay.divergence(), design));
+        FailureIdentity identity = FailureIdentity.of(CounterexampleDrafts.requireRepeatedFailure(replay.divergence(), design));
         MinimisedRun minimised =
                 CounterexampleDrafts.minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
         if (minimised.ops().equals(cex.ops())) {
@@ -64,6 +64,6 @@ public final class CexFileShrinker {
                 changed,
                 design,
                 withAllOperations,
-                Limit.ofSteps(CounterexampleDrafts.MIN_STEPS_FOR_HARM).withStopSignal(stop));
+                Limit.ofSteps(CounterexampleDrafts.USUAL_STEPS_FOR_HARM).withStopSignal(stop));
     }
 }

@@ -49,7 +49,7 @@ public final class CounterexampleDrafts {
     static final String UNNAMED = "unnamed";
 
     /** The usual step budget of the search for the harm, which takes one or two seconds. A caller may allow more. */
-    static final long MIN_STEPS_FOR_HARM = 20_000;
+    static final long USUAL_STEPS_FOR_HARM = 20_000;
 
     private CounterexampleDrafts() {}
 
@@ -160,7 +160,7 @@ public final class CounterexampleDrafts {
      * Checks that failing steps have failed again in a replay, and returns that failure. If they have not, the design
      * is not deterministic, and this method throws.
      */
-    static Divergence requireFailure(@Nullable Divergence failureOfReplay, Design design) {
+    static Divergence requireRepeatedFailure(@Nullable Divergence failureOfReplay, Design design) {
         if (failureOfReplay == null) {
             throw design.exceptionForUnrepeatedFailure();
         }

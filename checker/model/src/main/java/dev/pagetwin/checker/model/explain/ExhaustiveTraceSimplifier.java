@@ -76,7 +76,7 @@ public final class ExhaustiveTraceSimplifier {
      */
     private static Counterexample draftOfDeadlockOrLeak(Design design, Preset preset, List<Op> ops) {
         Run replay = Run.of(preset.bounds(), design, Compare.PROGRESS, ops);
-        Divergence failure = CounterexampleDrafts.requireFailure(replay.divergence(), design);
+        Divergence failure = CounterexampleDrafts.requireRepeatedFailure(replay.divergence(), design);
         FailureIdentity identity = FailureIdentity.of(failure);
         MinimisedRun shrunk = minimiseWithinPreset(
                 preset, design, Compare.PROGRESS, replay.ops(), identity, /* maxSteps= */ Integer.MAX_VALUE);

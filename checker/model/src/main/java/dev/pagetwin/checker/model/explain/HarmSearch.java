@@ -134,7 +134,7 @@ final class HarmSearch {
             return new Continuation(ops, /* harms= */ false);
         }
         while (run.harm() == null && ops.size() < randomSteps.length()) {
-            Op op = run.next(state -> randomSteps.next(state));
+            Op op = run.chooseStep(state -> randomSteps.next(state));
             // Give up if the state has become too corrupt to choose a step, or to tell whether the step does harm.
             if (op == null || run.step(op) == null) {
                 return new Continuation(ops, /* harms= */ false);

@@ -135,7 +135,7 @@ public final class RandomFailureShrinker {
         Preset preset = smaller.preset();
         Bounds bounds = preset.bounds();
         MinimisedRun minimised =
-                newSizeShrinker(design, compare, smaller, allowed, stop).minimise();
+                newSizeShrinker(design, compare, smaller, allowed, stop).minimiseSteps();
 
         // Stage 2: throw if the reference implementation fails the same steps.
         ReferenceBug.throwIfReferenceFailsToo(bounds, design, minimised.ops());
@@ -151,7 +151,7 @@ public final class RandomFailureShrinker {
         // Stages 3 and 4. The search for harm is skipped on a large machine, where its random steps would rarely touch
         // the failing page. It is also skipped for a long run, because each attempt replays the whole run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && draft.steps().size() <= SizeShrinker.LONG_RUN;
-        long stepsForHarm = searchesHarm ? CounterexampleDrafts.MIN_STEPS_FOR_HARM : 0;
+        long stepsForHarm = searchesHarm ? CounterexampleDrafts.USUAL_STEPS_FOR_HARM : 0;
         return CounterexampleDrafts.withHarmAndDescription(draft, design, preset, stepsForHarm, stop);
     }
 
@@ -166,7 +166,7 @@ public final class RandomFailureShrinker {
             return found;
         }
         SizedRun smaller =
-                newSizeShrinker(design, compare, found, allowed, stop).shrink();
+                newSizeShrinker(design, compare, found, allowed, stop).shrinkMachine();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
         // If the design is a patch to existing code, the smaller run must not fail on the unpatched code too. It would

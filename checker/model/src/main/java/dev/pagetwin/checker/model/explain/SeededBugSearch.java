@@ -64,7 +64,7 @@ public final class SeededBugSearch {
                 CounterexampleDrafts.draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
         // A second search extends the run until user space sees harm, such as a lost tag. It may take as many steps as
         // the search for the bug has taken.
-        long stepsForHarm = Math.max(CounterexampleDrafts.MIN_STEPS_FOR_HARM, steps);
+        long stepsForHarm = Math.max(CounterexampleDrafts.USUAL_STEPS_FOR_HARM, steps);
         Counterexample described =
                 CounterexampleDrafts.withHarmAndDescription(draft, bug.design(), preset, stepsForHarm, stop);
         return new SearchedBug(bug, steps, CounterexampleDrafts.withNameOfBug(bug, described), found.ops());

@@ -106,12 +106,12 @@ final class ActionTable {
     /**
      * Whether the operation helps to finish work in progress, such as a half-done fork; see {@link Finishing#steps}.
      */
-    boolean finishes(int action) {
+    boolean finishesPendingWork(int action) {
         return finishesPendingWork[action];
     }
 
     /** Whether {@link Teardown} uses the operation to free all memory once no work is in progress. */
-    boolean tearsDown(int action) {
+    boolean isUsedToFreeAllMemory(int action) {
         return Teardown.uses(ops[action]);
     }
 

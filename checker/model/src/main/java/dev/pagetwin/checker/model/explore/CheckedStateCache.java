@@ -60,7 +60,7 @@ final class CheckedStateCache {
         return new CheckedStateCache(shared);
     }
 
-    /** Looks a state up; if it is there, {@link #keyHi()} and {@link #keyLo()} then give its key. */
+    /** Looks a state up; if it is there, {@link #lastKeyHi()} and {@link #lastKeyLo()} then give its key. */
     boolean lookUp(Fingerprint state) {
         table = shared.table;
         int home = homeOf(table, state.lo());
@@ -76,16 +76,16 @@ final class CheckedStateCache {
     }
 
     /** The upper half of the key that was found or added last. */
-    long keyHi() {
+    long lastKeyHi() {
         return lastKeyHi;
     }
 
     /** The lower half of the key that was found or added last. */
-    long keyLo() {
+    long lastKeyLo() {
         return lastKeyLo;
     }
 
-    /** Adds a state that {@link #lookUp} has not found. {@link #keyHi()} and {@link #keyLo()} then give its key. */
+    /** Adds a state that {@link #lookUp} has not found. {@link #lastKeyHi()} and {@link #lastKeyLo()} then give its key. */
     void add(Fingerprint state, long newKeyHi, long newKeyLo) {
         lastKeyHi = newKeyHi;
         lastKeyLo = newKeyLo;

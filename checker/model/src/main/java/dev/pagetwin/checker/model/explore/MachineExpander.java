@@ -95,6 +95,6 @@ abstract class MachineExpander implements Expander {
             Fingerprint key = encoder.keyOf(canonicalizer.canonicalEncoding(/* hidden= */ null));
             checkedStates.add(fingerprint, key.hi(), key.lo());
         }
-        sink.successor(action, checkedStates.keyHi(), checkedStates.keyLo(), words, 0, length);
+        sink.successor(action, checkedStates.lastKeyHi(), checkedStates.lastKeyLo(), words, 0, length);
     }
 }

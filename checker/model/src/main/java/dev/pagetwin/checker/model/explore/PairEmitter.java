@@ -64,7 +64,7 @@ final class PairEmitter {
             checkedStates.add(fingerprint, key.hi(), key.lo());
         }
         // The cache now gives the key of the state that it has just found or added.
-        sink.successor(action, checkedStates.keyHi(), checkedStates.keyLo(), words, 0, length);
+        sink.successor(action, checkedStates.lastKeyHi(), checkedStates.lastKeyLo(), words, 0, length);
     }
 
     void emitWithoutCaching(int action, Sink sink) {

@@ -65,7 +65,7 @@ class ConsideredDesignsTest {
         assertThat(Run.of(dropped.bounds(), Mte2020Design.CACHED, Compare.REFINEMENT, dropped.ops())
                         .divergence())
                 .isNull();
-        assertThat(Run.of(dropped.bounds(), Mte2020Design.CACHED_ONLY, Compare.REFINEMENT, dropped.ops())
+        assertThat(Run.of(dropped.bounds(), Mte2020Design.CACHED_UNHOOKED, Compare.REFINEMENT, dropped.ops())
                         .divergence())
                 .isNotNull();
     }

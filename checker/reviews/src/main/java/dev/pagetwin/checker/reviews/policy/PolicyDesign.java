@@ -22,7 +22,7 @@ record PolicyDesign(Policy policy) implements Design {
 
     @Override
     public Kernel boot(Bounds bounds) {
-        return Reference.boot(bounds, Reference.hooks(bounds.profile()), policy.kernelCode());
+        return Reference.boot(bounds, Reference.hooksFor(bounds.profile()), policy.kernelCode());
     }
 
     /** When tag storage is taken back from data use. */

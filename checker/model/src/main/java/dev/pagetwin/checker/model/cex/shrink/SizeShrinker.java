@@ -17,9 +17,9 @@ import java.util.function.Predicate;
  * is too slow for such a run. So the caller goes through two stages:
  *
  * <ol>
- *   <li>{@link #shrink} makes large cuts. {@link StepGroupRemover} drops whole groups of steps, such as all steps on
+ *   <li>{@link #shrinkMachine} makes large cuts. {@link StepGroupRemover} drops whole groups of steps, such as all steps on
  *       one address, and {@link MachineShrinker} makes the machine smaller.
- *   <li>{@link #minimise} hands the rest to the minimiser.
+ *   <li>{@link #minimiseSteps} hands the rest to the minimiser.
  * </ol>
  *
  * <p>{@link BestSizedRun} keeps an edited run only if it still has the same failure, and {@link ShrinkWorkBudget}
@@ -83,7 +83,7 @@ public final class SizeShrinker {
      * Returns the smallest run that was found, which has the same failure at its last step. To save time, the states of
      * the two models are compared only in the last few steps. So a full replay may find the failure at an earlier step.
      */
-    public SizedRun shrink() {
+    public SizedRun shrinkMachine() {
         tryWithoutRaces();
         trySynchronousSwapDevice();
         // While the machine is still huge, trying to drop steps can spend the whole budget. So the first round gets a
@@ -129,12 +129,12 @@ public final class SizeShrinker {
     }
 
     /**
-     * Runs the {@link Minimiser} on the result of {@link #shrink}, with a fresh budget. A run that is still longer
+     * Runs the {@link Minimiser} on the result of {@link #shrinkMachine}, with a fresh budget. A run that is still longer
      * than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
      *
      * @throws Unsupported if the failure does not repeat
      */
-    public MinimisedRun minimise() {
+    public MinimisedRun minimiseSteps() {
         Bounds bounds = best.bounds();
         if (best.ops().size() > LONG_RUN) {
             budget.useUp();

@@ -146,7 +146,7 @@ public final class ImpactRun {
      * Lets {@code choice} pick the next step from the current state. Returns null if {@code choice} throws. That can
      * happen because the state may be corrupt.
      */
-    public @Nullable Op next(Function<Machine, Op> choice) {
+    public @Nullable Op chooseStep(Function<Machine, Op> choice) {
         try {
             return choice.apply(machine);
         } catch (RuntimeException e) {
