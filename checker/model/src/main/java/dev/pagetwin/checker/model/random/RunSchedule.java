@@ -232,7 +232,7 @@ public final class RunSchedule {
      * Plans a short run that is neither a mutant nor an {@link ActivityRun} (a run of whole activities, such as
      * swap-outs). {@code index} is its number among such runs.
      */
-    public PlannedRun planShortRun(long index, long seed) {
+    public PlannedRun planShortRunOfSingleSteps(long index, long seed) {
         return shortRunPlanner.planWithoutActivityRuns(index, seed);
     }
 

@@ -125,7 +125,7 @@ final class Activities {
     }
 
     /** The activities of a process, for callers that set up a state directly, such as by mapping the range. */
-    ProcessActivities ofProcess() {
+    ProcessActivities processActivities() {
         return processActivities;
     }
 

@@ -111,12 +111,12 @@ public final class ActivityRun {
         // folio.
         boolean hasLargeFolio = bounds.order() > 0;
         boolean startsUntagged = hasLargeFolio ? random.oneIn(2) : random.oneIn(8);
-        run.take(activities.ofProcess().mmap(firstProcess, /* mte= */ !startsUntagged));
+        run.take(activities.processActivities().mmap(firstProcess, /* mte= */ !startsUntagged));
         // Write and tag a random subset of the mapped pages.
         for (Va va : bounds.vaIds().subList(0, activities.rangePages())) {
             if (random.nextBoolean()) {
-                run.takeStepsOf(activities.ofProcess().write(firstProcess, va));
-                run.takeStepsOf(activities.ofProcess().enableTags(firstProcess, va));
+                run.takeStepsOf(activities.processActivities().write(firstProcess, va));
+                run.takeStepsOf(activities.processActivities().enableTags(firstProcess, va));
             }
         }
         for (int i = 0; i < ACTIVITIES_PER_RUN && !run.isOver(); i++) {

@@ -131,8 +131,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         Cleanup cleanup = Cleanup.of(run);
         // Comparing the design's whole state with the specification's is slow. Do that only during the swap-out.
         run.compareEvery(NEVER);
-        run.takeIfEnabled(activities.ofProcess().mmap(MM, /* mte= */ false));
-        run.takeStepsOf(activities.ofProcess().write(MM, START));
+        run.takeIfEnabled(activities.processActivities().mmap(MM, /* mte= */ false));
+        run.takeStepsOf(activities.processActivities().write(MM, START));
         storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
             // Save the tags once while the folio stays in memory, and then change them.
@@ -152,8 +152,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         for (int page = 0; page < pages(); page++) {
             boolean isTagged = (taggedPageMask & (1 << page)) != 0;
             if (isTagged) {
-                run.takeStepsOf(activities.ofProcess().enableTags(MM, START.plus(page)));
-                run.takeStepsOf(activities.ofProcess().write(MM, START.plus(page)));
+                run.takeStepsOf(activities.processActivities().enableTags(MM, START.plus(page)));
+                run.takeStepsOf(activities.processActivities().write(MM, START.plus(page)));
             }
         }
     }

@@ -163,7 +163,7 @@ record InterruptedRun(
         }
 
         @Override
-        protected List<Integer> framesForData(int blockPages) {
+        protected List<Integer> frameIndexesToFillWithData(int blockPages) {
             return frameIndexes;
         }
     }

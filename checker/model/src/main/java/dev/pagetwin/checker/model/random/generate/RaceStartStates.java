@@ -78,7 +78,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
     /** Phase 1: maps and writes the neighbour and the folio, and perhaps swaps the neighbour out. */
     private Start mapAndWrite() {
         Tagging tagging = situation.tagging();
-        Op mmap = activities.ofProcess().mmap(FIRST_MM, /* mte= */ mmapEnablesTags());
+        Op mmap = activities.processActivities().mmap(FIRST_MM, /* mte= */ mmapEnablesTags());
         Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
         Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
         if (tagging.hasNeighbour()) {
@@ -99,7 +99,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
 
     /** Writes to a page. A write stores a tag if the page has tags enabled, and data otherwise. */
     private Start write(Start start, Va va, boolean needsTags) {
-        ProcessActivities process = activities.ofProcess();
+        ProcessActivities process = activities.processActivities();
         Start written = start.then(process.write(FIRST_MM, va));
         if (needsTags && !mmapEnablesTags()) {
             return written.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
@@ -126,7 +126,7 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
     /** Phase 3: adds the obstacle to the folio's last page. Returns null if the page cannot be pinned in that state. */
     private @Nullable Start addObstacle(Start start) {
         Obstacle obstacle = situation.obstacle();
-        ProcessActivities process = activities.ofProcess();
+        ProcessActivities process = activities.processActivities();
         Va va = lastPageOfFolio();
         Start pinned = start;
         if (obstacle.hasPin()) {

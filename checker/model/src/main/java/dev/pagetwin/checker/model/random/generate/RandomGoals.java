@@ -291,7 +291,7 @@ final class RandomGoals extends KernelGoals {
 
     /** Picks one frame of a tag storage block, or sometimes two, to hold ordinary data. */
     @Override
-    protected List<Integer> framesForData(int blockPages) {
+    protected List<Integer> frameIndexesToFillWithData(int blockPages) {
         return Stream.generate(() -> random.nextInt(blockPages))
                 .limit(random.oneIn(3) ? 2 : 1)
                 .distinct()

@@ -73,7 +73,7 @@ final class SuiteRuns {
     void addReplaysAndRandomRuns(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressMachines) {
         addFirstRuns(schedule, schedule.replayCount());
         for (int index = 0; index < shortRuns; index++) {
-            runs.add(schedule.planShortRun(index, nextSeed()));
+            runs.add(schedule.planShortRunOfSingleSteps(index, nextSeed()));
         }
         for (Predicate<Bounds> isWanted : stressMachines) {
             runs.add(schedule.planStressRun(preset -> isWanted.test(preset.bounds()), nextSeed()));
@@ -92,7 +92,7 @@ final class SuiteRuns {
         for (int number = 0; number < count; number++) {
             PlannedRun original = number < schedule.replayCount()
                     ? schedule.planRun(number, nextSeed())
-                    : schedule.planShortRun(SHORT_RUNS_SKIPPED + number, nextSeed());
+                    : schedule.planShortRunOfSingleSteps(SHORT_RUNS_SKIPPED + number, nextSeed());
             // Successive runs take their snapshots after different steps.
             int phase = number % STEPS_PER_SNAPSHOT;
             Consumer<LiveRun> script = run -> {

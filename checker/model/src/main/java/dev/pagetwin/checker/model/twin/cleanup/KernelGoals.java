@@ -62,7 +62,7 @@ public class KernelGoals extends StepChooser {
      * Which frames of a block of tag storage (RAM that holds either tags or data) {@link TagStorageReuse} fills with
      * data. The default, index 0, is only the block's first frame.
      */
-    protected List<Integer> framesForData(int blockPages) {
+    protected List<Integer> frameIndexesToFillWithData(int blockPages) {
         return List.of(0);
     }
 

@@ -59,7 +59,7 @@ final class TagStorageReuse {
             if (!isSelected.test(block.firstFrame())) {
                 continue;
             }
-            List<Integer> indicesInBlock = goals.framesForData(block.frameCount());
+            List<Integer> indicesInBlock = goals.frameIndexesToFillWithData(block.frameCount());
             List<Pfn> frames = indicesInBlock.stream()
                     .limit(addressesWithoutVma.size())
                     .map(block.firstFrame()::plus)
