@@ -29,7 +29,7 @@ public record Accounting(
         return new Accounting(
                 IdMap.of(m.bounds().pfns(), m::references),
                 IdMap.of(m.bounds().pfns(), m::mappings),
-                IdMap.of(m.bounds().slotIds(), m::users),
+                IdMap.of(m.bounds().slotIds(), m::swapCount),
                 IdMap.of(frames(m), frame -> storageUsers(m, frame)),
                 List.of());
     }

@@ -181,7 +181,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     // ---- swap slots
 
     /** The slot's swap count: how many swap entries refer to it, in page tables and in the shmem file. */
-    default int users(SlotId slot) {
+    default int swapCount(SlotId slot) {
         return file().users(slot) + mms().sum(mm -> mm.users(slot));
     }
 

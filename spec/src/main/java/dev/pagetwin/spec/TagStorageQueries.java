@@ -134,7 +134,7 @@ public interface TagStorageQueries {
     }
 
     /** Whether the reservation in progress covers this block. */
-    default boolean claimed(Pfn block) {
+    default boolean isBeingReserved(Pfn block) {
         Call.Reserving reservation = reservationInProgress();
         return reservation != null && blocks(reservation.page()).contains(block);
     }
@@ -155,8 +155,8 @@ public interface TagStorageQueries {
         return switch (bounds().profile().claim()) {
             case ALWAYS -> true;
             case WHEN_TAGGED ->
-                anyTaggedVma() || claimed(block) || !users(block).isEmpty();
-            case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
+                anyTaggedVma() || isBeingReserved(block) || !users(block).isEmpty();
+            case ON_DEMAND -> isBeingReserved(block) || !users(block).isEmpty();
         };
     }
 

@@ -64,7 +64,7 @@ final class SwapInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.slots().forEach((id, slot) -> {
                             if (slot.state() == SlotState.IN_USE) {
-                                checks.expect(m.users(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
+                                checks.expect(m.swapCount(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
                             }
                         });
                     }),

@@ -63,7 +63,7 @@ public final class Features {
      * {@code wide-3mms-swap+fork@linux-6.12} has swap and fork. The list is empty if the name is not a combination of
      * features.
      */
-    public static List<String> in(String presetName) {
+    public static List<String> namedInPreset(String presetName) {
         String combination = Widening.originalName(presetName).replaceFirst("@.*", "");
         List<String> names = List.of(combination.split("\\+", -1));
         return NAMES.containsAll(names) ? names : List.of();

@@ -206,7 +206,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
      * The features of a generated preset, read from its name: {@code swap+fork} has two. Empty for any other preset.
      */
     public List<String> features() {
-        return Features.in(name);
+        return Features.namedInPreset(name);
     }
 
     /** The rule by which this preset was enlarged from a smaller one, read from its name. Null if there is none. */

@@ -98,7 +98,7 @@ public final class Presets {
     }
 
     private static @Nullable Preset namedWithoutSuffix(String name) {
-        List<String> features = Features.in(name);
+        List<String> features = Features.namedInPreset(name);
         if (!features.isEmpty()) {
             if (Features.conflict(features) != null) {
                 return null;

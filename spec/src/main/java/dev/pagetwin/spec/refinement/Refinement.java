@@ -103,7 +103,7 @@ public final class Refinement {
      * Whether a search may pass although it never reaches this operation under a design. For example, KSM does not
      * merge tagged pages, so it never merges under a design that tags every page.
      */
-    public static boolean mayNeverRun(String operation) {
+    public static boolean isOptionalOperation(String operation) {
         return Set.of("mprotect.clear-tags", "tag-init", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
                 .contains(operation);
     }

@@ -111,7 +111,7 @@ record TestSetup(LockstepChains settings) {
         // In a LockstepContract, only pagetwin's own search checks the coverage. Its other tests skip this.
         if (!settings.leavesCoverageToSearch) {
             statistics.requirements().requireDesign(settings.design);
-            statistics.addUntested(ScopeSummary.REAL_LINUX);
+            statistics.addUntested(ScopeSummary.LINUX_ITSELF_NOT_TESTED);
             notePresetsOfDesign(statistics);
             if (settings.requiresFullCoverage) {
                 requireFullCoverage(statistics.requirements());

@@ -45,7 +45,7 @@ public final class Folios {
 
     /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
     public static int swapCount(Machine m, Pfn page) {
-        return sum(m, page, subpage -> m.users(slot(m, subpage))); // users is the slot's swap count
+        return sum(m, page, subpage -> m.swapCount(slot(m, subpage))); // users is the slot's swap count
     }
 
     /** Adds up a number over all pages of the folio. */

@@ -37,7 +37,7 @@ public final class TagStorageUse {
     /** Whether the block holds tags already, or else holds no data and is not being reserved by another task. */
     private static boolean isReadyForTags(Machine m, Pfn block) {
         boolean holdsTags = !m.users(block).isEmpty();
-        return holdsTags || (!m.claimed(block) && m.empty(block));
+        return holdsTags || (!m.isBeingReserved(block) && m.empty(block));
     }
 
     /**

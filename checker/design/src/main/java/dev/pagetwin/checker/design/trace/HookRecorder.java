@@ -149,7 +149,7 @@ public final class HookRecorder implements CallTracer {
         if (!isRecording() || isCalledByDesignItself || hook.isConstantGetter()) {
             return false;
         }
-        return log.isInStep() || (log.level() == Level.QUERIES && QUERY_HOOKS.contains(hook.name()));
+        return log.isInStep() || (log.level() == Level.DETAILS_AND_QUERIES && QUERY_HOOKS.contains(hook.name()));
     }
 
     /** Calls a hook of the design, and records it with its services and the fields that it has changed. */

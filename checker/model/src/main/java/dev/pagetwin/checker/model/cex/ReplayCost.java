@@ -129,7 +129,7 @@ public final class ReplayCost {
     }
 
     /** For how many steps a report shows the state. These are the last steps of the counterexample. */
-    public static int stepsWithStates(Counterexample cex) {
+    public static int countStatesThatFitInReport(Counterexample cex) {
         long statesThatFit = REPORT_ROWS / reportRowsPerState(cex.bounds());
         return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
     }

@@ -46,7 +46,7 @@ public record TargetReplay(
         LiveRun run;
         try {
             run = LiveRun.boot(bounds, design, effectiveCompare)
-                    .preparedForReplay(cex.allSteps().size());
+                    .withReplayLength(cex.allSteps().size());
         } catch (NotApplicable reason) {
             return withoutFailure(reason.getMessage());
         }

@@ -66,7 +66,7 @@ final class ExhaustiveSummary {
                 .add(Heading.NOTE, notesOnOtherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
                 // This command runs a model, and never Linux's own code.
-                .add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX)
+                .add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
                 .add(Heading.NOT_TESTED, design.notTestedRemarks())
                 .add(

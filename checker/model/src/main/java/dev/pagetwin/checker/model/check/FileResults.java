@@ -67,7 +67,7 @@ public final class FileResults {
         if (tests.stream().anyMatch(TestResult::isNewFailure)) {
             return new RunResult(tests, List.of(), conclusion, /* json= */ null, /* html= */ null);
         }
-        ScopeSummary scope = new ScopeSummary(tested).add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX);
+        ScopeSummary scope = new ScopeSummary(tested).add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED);
         List<String> skipReasons = tests.stream()
                 .filter(TestResult::isSkipped)
                 .map(TestResult::message)

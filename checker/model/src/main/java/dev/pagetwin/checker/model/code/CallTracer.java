@@ -17,7 +17,7 @@ public interface CallTracer extends StepListener {
         /** The lines of service calls, and the fields that change. This copies the fields around each hook. */
         DETAILS,
         /** The checker's queries after the step. */
-        QUERIES
+        DETAILS_AND_QUERIES
     }
 
     /** Boots the kernel whose calls are recorded. */

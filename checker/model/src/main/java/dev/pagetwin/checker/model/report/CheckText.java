@@ -43,7 +43,7 @@ public final class CheckText {
             String share = caught == bugs ? "all " : caught + " of ";
             scope.add(Heading.SELF_TEST, "caught " + share + Phrases.count(bugs, "seeded (deliberately planted) bug"));
         }
-        scope.add(Heading.NOT_TESTED, ScopeSummary.REAL_LINUX);
+        scope.add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED);
         List<String> neverRan = report.unreached().operationsPerhapsRuledOut();
         if (!neverRan.isEmpty()) {
             scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, neverRan));

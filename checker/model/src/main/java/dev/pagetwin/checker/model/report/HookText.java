@@ -141,7 +141,7 @@ public final class HookText {
     private void addChangedFields(TracedCall hook) {
         // The changes that concern the failure come first, because false sorts before true.
         hook.changes().stream()
-                .sorted(Comparator.comparing(change -> !focus.seemsAboutChange(change)))
+                .sorted(Comparator.comparing(change -> !focus.seemsToMentionSuspect(change)))
                 .limit(CHANGES_SHOWN)
                 .forEach(change -> rows.add(Row.ofText(/* nested= */ true, change.text())));
         addGap(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");

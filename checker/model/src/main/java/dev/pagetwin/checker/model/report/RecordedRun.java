@@ -73,7 +73,7 @@ public record RecordedRun(
         List<Op> ops = cex.ops();
         ReportFocus focus = ReportFocus.ofFailure(cex.bounds(), design, ops, cex.divergence());
         // The states of a large machine are big, so a report may have room only for those of the last steps.
-        int firstRecordedStep = ops.size() - ReplayCost.stepsWithStates(cex);
+        int firstRecordedStep = ops.size() - ReplayCost.countStatesThatFitInReport(cex);
         return replay(new TracedTwin(cex.bounds(), design, cex.compare()), ops, focus, firstRecordedStep);
     }
 
@@ -143,7 +143,7 @@ public record RecordedRun(
     private static CallTracer.Level detailToRecord(boolean isShown, boolean isLastStep) {
         if (isLastStep) {
             // The queries are the calls by which the checker inspects the design after the step.
-            return CallTracer.Level.QUERIES;
+            return CallTracer.Level.DETAILS_AND_QUERIES;
         }
         return isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
     }

@@ -187,7 +187,7 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
      * Whether a changed field of the design seems to concern a slot or address of the failure. That is a guess from the
      * numbers in the design's own keys and values: {@code saved[37]} may concern {@code s37} or {@code v37}.
      */
-    boolean seemsAboutChange(FieldChange change) {
+    boolean seemsToMentionSuspect(FieldChange change) {
         return NUMBER.matcher(change.text())
                 .results()
                 .anyMatch(number ->

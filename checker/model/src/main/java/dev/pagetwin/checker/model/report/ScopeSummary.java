@@ -28,7 +28,7 @@ public final class ScopeSummary {
     public static final int MAX_LINES = 10;
 
     /** The item under "not tested" that applies to every run on the model. */
-    public static final String REAL_LINUX = "Linux itself, only a model of its mm code";
+    public static final String LINUX_ITSELF_NOT_TESTED = "Linux itself, only a model of its mm code";
 
     /** The caveat that follows the PASS of a random search. */
     public static final String SAMPLE_CAVEAT = "(a sample: another seed may find more)";

@@ -73,7 +73,7 @@ final class TracedTwin {
      */
     TracedStep stepAndCheck(Op op, int stepsInRun, CallTracer.Level level) {
         log.start(level);
-        checkedRun.preparedForReplay(stepsInRun).take(op);
+        checkedRun.withReplayLength(stepsInRun).take(op);
         TracedStep recorded = log.stop();
         if (hasFailedProgressCheck()) {
             // A record also lists queries: the calls with which the checker reads the design's state after the step.

@@ -59,14 +59,14 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
         Set<String> enabled = enabledOperations(smallPresets.isEmpty() ? presets : smallPresets);
         // A few operations are optional. For example, KSM never merges under a design that tags every page.
         return neverRun.stream()
-                .filter(operation -> enabled.contains(operation) && !Refinement.mayNeverRun(operation))
+                .filter(operation -> enabled.contains(operation) && !Refinement.isOptionalOperation(operation))
                 .toList();
     }
 
     /** Whether this is a hand-written tiny preset, or one generated from features, such as {@code swap+fork}. */
     private static boolean isSmall(PresetRow row) {
         String name = row.preset();
-        return name.startsWith("tiny-") || !Features.in(name).isEmpty();
+        return name.startsWith("tiny-") || !Features.namedInPreset(name).isEmpty();
     }
 
     /**

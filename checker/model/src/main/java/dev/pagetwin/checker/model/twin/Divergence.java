@@ -105,7 +105,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     }
 
     /** The implementation's result of the step if it differs from the specification's, otherwise {@code specResult}. */
-    public String implResult(String specResult) {
+    public String implResultOrElse(String specResult) {
         return differences.stream()
                 .filter(Difference::isResult)
                 .map(Difference::impl)

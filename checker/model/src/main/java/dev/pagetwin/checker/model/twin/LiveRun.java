@@ -178,7 +178,7 @@ public final class LiveRun {
      * Prepares for the replay of {@code length} steps. A short replay compares the whole states after each step. That
      * would be too slow for a long replay, which compares them only at intervals and after the last step.
      */
-    public LiveRun preparedForReplay(int length) {
+    public LiveRun withReplayLength(int length) {
         Bounds bounds = machine().bounds();
         return comparingAt(number -> ModelSize.comparesInReplay(bounds, number, length));
     }

@@ -21,7 +21,7 @@ public record Run(
      * free every page. This method does not, so it can confirm a failure, but may miss a bug that shows only later.
      */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        Run run = take(ops, boot(bounds, design, compare).preparedForReplay(ops.size()));
+        Run run = take(ops, boot(bounds, design, compare).withReplayLength(ops.size()));
         if (run.divergence() == null) {
             return run;
         }

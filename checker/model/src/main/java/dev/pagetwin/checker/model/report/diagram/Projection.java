@@ -174,7 +174,7 @@ public final class Projection {
         if (m.slot(slot).state() != SlotState.IN_USE) {
             return DiagramState.SLOT_FREE;
         }
-        int swapEntries = m.users(slot);
+        int swapEntries = m.swapCount(slot);
         if (swapEntries == 0) {
             return DiagramState.SLOT_PAGE;
         }
@@ -188,7 +188,7 @@ public final class Projection {
         if (!hasSavedTags(m, slot)) {
             return DiagramState.SAVED_NONE;
         }
-        int swapEntries = m.users(slot);
+        int swapEntries = m.swapCount(slot);
         return switch (swapEntries) {
             case 0 -> DiagramState.SAVED_CACHED;
             case 1 -> DiagramState.SAVED_ONE;
@@ -207,7 +207,7 @@ public final class Projection {
         if (holdsTagsOfSomePage) {
             return DiagramState.BLOCK_TAGS;
         }
-        boolean isBeingTakenForTags = m.claimed(firstFrame);
+        boolean isBeingTakenForTags = m.isBeingReserved(firstFrame);
         if (isBeingTakenForTags) {
             return DiagramState.BLOCK_CLAIMED;
         }

@@ -95,7 +95,7 @@ public final class CexPage {
         // The state after step 0 is the state at boot.
         Bounds bounds = recording.snapshotAfter(0).spec().machine().bounds();
         page.values.put("about", CexFacts.machineFields(preset, bounds).entrySet());
-        steps.forEach(page.stepList::addPassingStep);
+        steps.forEach(page.stepList::addOrdinaryStep);
         return page;
     }
 

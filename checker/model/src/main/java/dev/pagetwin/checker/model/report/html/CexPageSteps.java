@@ -69,7 +69,7 @@ final class CexPageSteps {
     /** Adds the steps of a counterexample, whose last step fails, and any steps that show the consequences. */
     void addStepsOfFailure(Counterexample cex) {
         int last = cex.steps().size() - 1;
-        cex.steps().subList(0, last).forEach(this::addPassingStep);
+        cex.steps().subList(0, last).forEach(this::addOrdinaryStep);
         addFailingStep(cex.steps().get(last), cex.divergence());
         addStepsOfProgressCheck();
         Counterexample.Impact impact = cex.impact();
@@ -79,7 +79,7 @@ final class CexPageSteps {
     }
 
     /** Adds a step that is not marked as failing. It may come before or after the failing step. */
-    void addPassingStep(Counterexample.Step step) {
+    void addOrdinaryStep(Counterexample.Step step) {
         ListedStep listed = addStepOfRun(step.op(), /* fails= */ false);
         listed.result = resultText(step.result());
     }
@@ -87,7 +87,7 @@ final class CexPageSteps {
     private void addFailingStep(Counterexample.Step step, Divergence failure) {
         ListedStep listed = addStepOfRun(step.op(), /* fails= */ true);
         String expected = step.result().text();
-        String found = failure.implResult(expected);
+        String found = failure.implResultOrElse(expected);
         // The two results are equal if the step has failed only because the states differ.
         listed.result = found.equals(expected) ? resultText(step.result()) : found + ", expected " + expected;
     }
@@ -115,7 +115,7 @@ final class CexPageSteps {
     /** Adds the further steps that a user program needs to notice the failure, and says what harm it then suffers. */
     private void addStepsUntilProgramIsHarmed(Counterexample.Impact impact) {
         int first = steps.size();
-        impact.steps().forEach(this::addPassingStep);
+        impact.steps().forEach(this::addOrdinaryStep);
         steps.get(first).headingAbove = "The program sees it after these steps:";
         steps.get(steps.size() - 1).remark = impact.harm().words();
     }

@@ -82,7 +82,7 @@ public final class ModelPages {
         if (slot == null) {
             return page;
         }
-        int swapEntries = m.users(slot);
+        int swapEntries = m.swapCount(slot);
         return page.withSlot(swapEntries, /* savedTags= */ m.tagStore().saved().has(slot));
     }
 }

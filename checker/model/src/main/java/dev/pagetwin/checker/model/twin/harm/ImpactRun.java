@@ -85,7 +85,7 @@ public final class ImpactRun {
      */
     static LiveRun startReplay(Bounds bounds, Design design, Compare compare, int steps) {
         Compare withStates = compare == Compare.RESULTS ? Compare.STATE : compare;
-        return new LiveRun(new Twin(bounds, design, withStates, RunObserver.NONE)).preparedForReplay(steps);
+        return new LiveRun(new Twin(bounds, design, withStates, RunObserver.NONE)).withReplayLength(steps);
     }
 
     /** The impact of the twin's last step, {@code op}. Null after a crash, or if the run is inconclusive. */
@@ -100,7 +100,7 @@ public final class ImpactRun {
             return new StepImpact(twin.machine(), Harms.stalled(violatedProperty));
         }
         Outcome specOutcome = new Outcome(twin.result(), twin.machine());
-        String implResult = divergence.implResult(specOutcome.result().text());
+        String implResult = divergence.implResultOrElse(specOutcome.result().text());
         return StepImpact.assess(twin.implementation(), stores, op, before, specOutcome, implResult);
     }
 

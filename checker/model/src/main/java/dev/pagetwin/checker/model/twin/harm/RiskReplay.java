@@ -52,7 +52,7 @@ public final class RiskReplay {
             return null;
         }
         String specResult = twin.result().text();
-        String implResult = divergence.implResult(specResult);
+        String implResult = divergence.implResultOrElse(specResult);
         Implementation impl = twin.implementation();
         try {
             Machine implState = impl.readState(twin.machine());
