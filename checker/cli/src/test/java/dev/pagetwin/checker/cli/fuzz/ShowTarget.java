@@ -41,7 +41,7 @@ final class ShowTarget implements FuzzTarget {
     }
 
     private static boolean isSmall(@Nullable Counterexample cex) {
-        return cex != null && ReplayCost.recordedElements(cex) <= MAX;
+        return cex != null && ReplayCost.elementsInAllStates(cex) <= MAX;
     }
 
     @Override

@@ -32,6 +32,12 @@ final class ParameterChooser {
         }
     }
 
+    /** Creates a second chooser that shares the first one's tables of code sizes, to save memory. */
+    ParameterChooser(ParameterChooser first) {
+        sizesForK0To3 = first.sizesForK0To3;
+        sizesForK4To7 = first.sizesForK4To7;
+    }
+
     /** Forgets the lengths that were added. */
     void clear() {
         totalsForK0To3 = 0;

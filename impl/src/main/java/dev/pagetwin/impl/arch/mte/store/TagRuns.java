@@ -70,7 +70,7 @@ public class TagRuns {
         this.tags = new byte[granules];
         this.lengths = new int[granules];
         this.zeroRunChooser = new ParameterChooser(granules);
-        this.otherRunChooser = new ParameterChooser(granules);
+        this.otherRunChooser = new ParameterChooser(zeroRunChooser);
     }
 
     // ---- encode
