@@ -58,7 +58,7 @@ public record FrontEnds(Path temp) {
         // The other front ends cannot ask for a search of all ways to finish.
         if (cex.compare() != Compare.PROGRESS) {
             verdicts.putAll(verdictsOfSteps(
-                    cex.bounds().withProfile(design.profile(cex.bounds().profile())), cex.allOps(), design));
+                    cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile())), cex.allOps(), design));
         }
         return verdicts;
     }

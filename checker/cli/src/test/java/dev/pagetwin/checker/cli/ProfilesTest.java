@@ -69,7 +69,7 @@ class ProfilesTest {
 
     private static void assertAgrees(String presetName, Profile profile, Design design) {
         Preset preset = Presets.get(presetName);
-        Bounds bounds = preset.bounds().withProfile(design.profile(profile));
+        Bounds bounds = preset.bounds().withProfile(design.adaptProfile(profile));
         Generator generator = new Generator(preset.withBounds(bounds));
         for (int seed = 0; seed < RUNS; seed++) {
             Twin twin = new Twin(bounds, design, Compare.STATE, RunObserver.NONE);

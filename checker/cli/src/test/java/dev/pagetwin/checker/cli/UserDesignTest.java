@@ -38,7 +38,7 @@ class UserDesignTest {
     @EnumSource(Claim.class)
     void decidesWhereTagsAreSavedAndNothingElse(Claim claim) throws DesignException {
         UserDesign design = UserDesign.load(MteSaveAtUnmap.class.getName(), List.of());
-        assertThat(design.profile(
+        assertThat(design.adaptProfile(
                         new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.ASYNC, /* scrub= */ false, claim)))
                 .isEqualTo(new Profile(SaveAt.UNMAP, /* slotCache= */ true, Device.ASYNC, /* scrub= */ false, claim));
     }

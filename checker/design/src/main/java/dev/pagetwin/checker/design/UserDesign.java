@@ -212,7 +212,7 @@ public final class UserDesign implements Design {
 
     /** Returns the kernel's configuration (its profile), changed to match how this design saves and zeroes tags. */
     @Override
-    public Profile profile(Profile profile) {
+    public Profile adaptProfile(Profile profile) {
         return traits.adjustProfile(profile);
     }
 
@@ -221,7 +221,7 @@ public final class UserDesign implements Design {
      * how a user's design stores its tags.
      */
     @Override
-    public boolean savesTagsBySlot() {
+    public boolean addsOnlyTagsPerSlot() {
         return false;
     }
 
@@ -233,7 +233,7 @@ public final class UserDesign implements Design {
 
     /** Always true: a user's design cannot replace the core mm code. */
     @Override
-    public boolean hasOnlyHooks() {
+    public boolean hasOnlyArchHooks() {
         return true;
     }
 
@@ -286,8 +286,8 @@ public final class UserDesign implements Design {
 
     /** The remarks that the report of a PASS prints under "not tested". They do not change the verdict. */
     @Override
-    public List<String> notTestedRemarks() {
-        return inspector.notTestedRemarks();
+    public List<String> minorUntestedParts() {
+        return inspector.minorUntestedParts();
     }
 
     /** The parts of the design that were not tested, and that turn a PASS into INCONCLUSIVE. */

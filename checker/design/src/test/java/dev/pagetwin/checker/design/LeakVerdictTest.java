@@ -106,7 +106,7 @@ class LeakVerdictTest {
 
     @Test
     void aPassSaysThatItReliesOnTheDesignsOwnCheck() throws Exception {
-        assertThat(design("CheckedSlab").notTestedRemarks())
+        assertThat(design("CheckedSlab").minorUntestedParts())
                 .containsExactly("leaks in slab, taken that the design's leakedTags misses");
     }
 

@@ -176,7 +176,7 @@ class RefinementOfDesignsTest {
     @Test
     void noDesignDropsTheClaimPolicy() {
         Profile carved = Profile.DEFAULT.withClaim(Profile.Claim.ALWAYS);
-        assertThat(Designs.ALL).allMatch(design -> design.profile(carved).claim() == Profile.Claim.ALWAYS);
+        assertThat(Designs.ALL).allMatch(design -> design.adaptProfile(carved).claim() == Profile.Claim.ALWAYS);
     }
 
     /** Both failing paths set the PTE after {@code swap-in-free.slot} has freed the slot. */

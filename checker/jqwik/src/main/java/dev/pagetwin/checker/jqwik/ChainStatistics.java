@@ -269,7 +269,7 @@ final class ChainStatistics {
     /** What the property has left out, followed by the parts of its designs that could not be checked. */
     private List<String> notTested() {
         List<String> items = new ArrayList<>(notTestedItems);
-        requirements.designs().forEach(copies -> items.addAll(copies.first().notTestedRemarks()));
+        requirements.designs().forEach(copies -> items.addAll(copies.first().minorUntestedParts()));
         return items;
     }
 

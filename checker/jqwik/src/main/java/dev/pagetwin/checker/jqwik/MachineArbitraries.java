@@ -121,7 +121,7 @@ final class MachineArbitraries {
         return Combinators.combine(
                         whenTagsAreSaved, hasSwapSlotCache, swapDevices, scrubs, Arbitraries.of(design.cpus()))
                 .as((save, slotCache, device, scrub, cpu) ->
-                        design.profile(new Profile(save, slotCache, device, scrub, Claim.ON_DEMAND, cpu)));
+                        design.adaptProfile(new Profile(save, slotCache, device, scrub, Claim.ON_DEMAND, cpu)));
     }
 
     private static Bounds widened(Bounds small, int granules, Profile profile) {

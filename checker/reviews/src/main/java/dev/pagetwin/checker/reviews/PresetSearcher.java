@@ -90,7 +90,7 @@ final class PresetSearcher {
         Preset preset = DesignPresets.withProfileOfDesign(Presets.get(presetName), design);
         // With symmetry, the search treats states as equal if they differ only in their numbering. That is valid only
         // if the design keeps no other state than the saved tags of each swap slot.
-        return ExplorationSettings.wholePreset(preset, design, /* symmetry= */ design.savesTagsBySlot());
+        return ExplorationSettings.wholePreset(preset, design, /* symmetry= */ design.addsOnlyTagsPerSlot());
     }
 
     /**

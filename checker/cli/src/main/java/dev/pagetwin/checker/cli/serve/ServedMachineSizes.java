@@ -48,7 +48,7 @@ final class ServedMachineSizes {
      * gets a region of such RAM. Otherwise it gets contpte blocks, if the design supports them.
      */
     static Bounds defaultMachineFor(Design design) {
-        Bounds basic = DEFAULT_MACHINE.withProfile(design.profile(Profile.DEFAULT));
+        Bounds basic = DEFAULT_MACHINE.withProfile(design.adaptProfile(Profile.DEFAULT));
         if (design.managesTagStorage()) {
             // Frames 0 to 3 are tag storage. Each holds the tags of four of the frames 4 to 19.
             return basic.withRegions(List.of(new Region(

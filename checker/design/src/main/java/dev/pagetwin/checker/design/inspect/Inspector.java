@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       swap is empty.
  *   <li>{@link #attach} wraps the design of each booted kernel in an {@link InspectedDesign}, which applies that rule.
  *   <li>After all runs, the other public methods supply the text of the result. {@link #notes} and
- *       {@link #notTestedRemarks} accompany a PASS, whereas any {@link #untestedParts} prevent a PASS.
+ *       {@link #minorUntestedParts} accompany a PASS, whereas any {@link #untestedParts} prevent a PASS.
  * </ol>
  */
 public final class Inspector {
@@ -154,7 +154,7 @@ public final class Inspector {
                 leakRule == null
                         ? List.of("the design saves no tags, so no leaks were looked for in its fields")
                         : leakRule.notes());
-        notes.addAll(notTestedRemarks());
+        notes.addAll(minorUntestedParts());
         List<String> propertyNames = Stream.concat(
                         analysis.alwaysMethods().names().stream(), analysis.sometimesMethods().names().stream())
                 .toList();
@@ -177,7 +177,7 @@ public final class Inspector {
      * The leaks that a PASS does not rule out, for the "not tested" list that is printed with it. These are the
      * {@link #knownLeaks}, and leaks in the fields that only the design's own {@code leakedTags} has checked.
      */
-    public List<String> notTestedRemarks() {
+    public List<String> minorUntestedParts() {
         List<String> remarks = new ArrayList<>();
         List<Field> checkedOnlyByDesign = leakCheckGaps.fieldsCheckedOnlyByDesign();
         if (!checkedOnlyByDesign.isEmpty()) {

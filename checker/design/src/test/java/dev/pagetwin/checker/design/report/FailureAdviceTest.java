@@ -111,7 +111,7 @@ class FailureAdviceTest {
                 Bounds bounds = Presets.get(preset).bounds();
                 if (design.skipReason(bounds) == null) {
                     assertThat(CheckoutPaths.archSourceFiles(
-                                    design, bounds.withProfile(design.profile(bounds.profile()))))
+                                    design, bounds.withProfile(design.adaptProfile(bounds.profile()))))
                             .isNotEmpty()
                             .allSatisfy(file -> assertThat(ROOT.resolve(file)).isRegularFile());
                 }

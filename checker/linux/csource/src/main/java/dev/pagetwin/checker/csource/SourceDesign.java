@@ -97,7 +97,7 @@ public final class SourceDesign implements Design {
         NO
     }
 
-    /** Set by the first call of {@link #savesTagsBySlot}. */
+    /** Set by the first call of {@link #addsOnlyTagsPerSlot}. */
     private volatile SavesBySlot savesBySlot = SavesBySlot.NOT_TESTED_YET;
 
     /** The cached result of {@link #cpus()}; null until that method is first called. */
@@ -183,7 +183,7 @@ public final class SourceDesign implements Design {
      * options that concern only arm64, such as the CPU model, go back to their defaults.
      */
     @Override
-    public Profile profile(Profile profile) {
+    public Profile adaptProfile(Profile profile) {
         return switch (tagCode) {
             case NONE -> profile;
             case MTE_RAM_ONLY, MTE_STORE -> profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
@@ -244,7 +244,7 @@ public final class SourceDesign implements Design {
 
     /** Always true: the C files replace only architecture code. All core mm code is the reference's. */
     @Override
-    public boolean hasOnlyHooks() {
+    public boolean hasOnlyArchHooks() {
         return true;
     }
 
@@ -259,7 +259,7 @@ public final class SourceDesign implements Design {
 
     /** Whether the saved tags of each slot are the C code's whole state. The first call runs a short random test. */
     @Override
-    public synchronized boolean savesTagsBySlot() {
+    public synchronized boolean addsOnlyTagsPerSlot() {
         if (savesBySlot == SavesBySlot.NOT_TESTED_YET) {
             savesBySlot = testSavesTagsBySlot() ? SavesBySlot.YES : SavesBySlot.NO;
         }
@@ -358,7 +358,7 @@ public final class SourceDesign implements Design {
 
     /** Short phrases that say what was not tested, for the summary of a PASS. */
     @Override
-    public List<String> notTestedRemarks() {
+    public List<String> minorUntestedParts() {
         return coverage.report().shortNotes();
     }
 

@@ -168,7 +168,7 @@ class ErrorPathsInCTest {
                     batched(2);""");
 
         assertThat(search(design)).isNull();
-        assertThat(design.notTestedRemarks())
+        assertThat(design.minorUntestedParts())
                 .containsExactly(
                         "left to the harness: an expected WARN",
                         "never called: unused, mte_invalidate_tags_area and 1 more",

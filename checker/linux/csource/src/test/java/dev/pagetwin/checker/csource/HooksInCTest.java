@@ -139,7 +139,7 @@ class HooksInCTest {
         SourceDesign design = compile(STORE);
 
         assertThat(search(design)).isNull();
-        assertThat(design.notTestedRemarks()).contains("left to the harness: saving a folio page by page and 1 more");
+        assertThat(design.minorUntestedParts()).contains("left to the harness: saving a folio page by page and 1 more");
     }
 
     @ParameterizedTest
@@ -210,13 +210,13 @@ class HooksInCTest {
                 void new_declared(void) { }
                 """));
         assertThat(search(design)).isNull();
-        assertThat(design.notTestedRemarks()).anyMatch(item -> item.contains("mine.h"));
+        assertThat(design.minorUntestedParts()).anyMatch(item -> item.contains("mine.h"));
     }
 
     @Test
     void aFileThatIsBuiltInPartIsNamed() throws Exception {
         SourceDesign design = compile(STORE + "void other(void)\n{\n\tunknown_t value;\n}\n");
 
-        assertThat(design.notTestedRemarks()).anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
+        assertThat(design.minorUntestedParts()).anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
     }
 }

@@ -130,10 +130,10 @@ class TablesInCTest {
         SourceDesign design = compile(Map.of());
         PageTables tables = tablesOf(design);
         tables.setAll(0, Ids.vpn(0), PteCodec.withCont(PRESENT), 1);
-        assertThat(design.notTestedRemarks()).noneMatch(item -> item.contains("harness"));
+        assertThat(design.minorUntestedParts()).noneMatch(item -> item.contains("harness"));
 
         assertThat(tables.getAndClear(0, Ids.vpn(0))).isEqualTo(PteCodec.withCont(PRESENT));
-        assertThat(design.notTestedRemarks()).contains("left to the harness: TLB flushes");
+        assertThat(design.minorUntestedParts()).contains("left to the harness: TLB flushes");
     }
 
     @Test

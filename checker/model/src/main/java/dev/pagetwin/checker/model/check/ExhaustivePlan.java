@@ -120,6 +120,6 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         }
         Design design = check.design();
         // A design is safe if its only state is the saved tags of each swap slot, or if its author says so.
-        return check.specOnly() || design.savesTagsBySlot() || design.declaresSymmetry();
+        return check.specOnly() || design.addsOnlyTagsPerSlot() || design.declaresSymmetry();
     }
 }

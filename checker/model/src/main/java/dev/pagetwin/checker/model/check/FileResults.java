@@ -76,7 +76,7 @@ public final class FileResults {
         skipReasons.forEach(reason -> scope.add(Heading.NOT_TESTED, "skipped: " + reason));
         List<String> notes = new ArrayList<>();
         for (Design design : designs) {
-            scope.add(Heading.NOT_TESTED, design.notTestedRemarks());
+            scope.add(Heading.NOT_TESTED, design.minorUntestedParts());
             notes.addAll(design.notes());
         }
         // If some lines do not fit, the summary refers the user to --json.

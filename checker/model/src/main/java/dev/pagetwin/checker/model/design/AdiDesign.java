@@ -61,7 +61,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
 
     /** SPARC saves tags when it unmaps a page, and it "scrubs": every zeroed page also gets zero tags. */
     @Override
-    public Profile profile(Profile profile) {
+    public Profile adaptProfile(Profile profile) {
         return profile.withTagHandling(SaveAt.UNMAP, /* scrubs= */ true);
     }
 
@@ -76,7 +76,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
 
     /** ADI indexes saved tags by virtual address. */
     @Override
-    public boolean savesTagsBySlot() {
+    public boolean addsOnlyTagsPerSlot() {
         return false;
     }
 

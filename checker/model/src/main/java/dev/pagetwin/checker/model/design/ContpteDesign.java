@@ -70,7 +70,7 @@ public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements
      * has the contiguous bits.
      */
     @Override
-    public boolean savesTagsBySlot() {
+    public boolean addsOnlyTagsPerSlot() {
         return false;
     }
 

@@ -25,7 +25,7 @@ public final class DesignPresets {
      */
     public static Preset withProfileOfDesign(Preset preset, Design design) {
         Bounds bounds = preset.bounds();
-        return preset.withBounds(bounds.withProfile(design.profile(bounds.profile())));
+        return preset.withBounds(bounds.withProfile(design.adaptProfile(bounds.profile())));
     }
 
     /**

@@ -48,13 +48,13 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
 
     /** Tags are saved at writeback. There is no scrubbing: a zeroed page gets zero tags only in a tagged VMA. */
     @Override
-    public Profile profile(Profile profile) {
+    public Profile adaptProfile(Profile profile) {
         return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
     /** False, because these designs may have more state, such as which slots have their tags only in a page. */
     @Override
-    public boolean savesTagsBySlot() {
+    public boolean addsOnlyTagsPerSlot() {
         return false;
     }
 

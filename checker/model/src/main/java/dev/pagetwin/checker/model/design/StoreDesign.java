@@ -59,7 +59,7 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
 
     /** The closest profile that this variant supports. */
     @Override
-    public Profile profile(Profile profile) {
+    public Profile adaptProfile(Profile profile) {
         return canSaveAtUnmap && profile.save() == SaveAt.UNMAP
                 ? profile
                 : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
@@ -67,7 +67,7 @@ public record StoreDesign(String name, boolean canSaveAtUnmap, Function<Profile,
 
     /** True: these variants replace only the architecture's code, and no core mm code. */
     @Override
-    public boolean hasOnlyHooks() {
+    public boolean hasOnlyArchHooks() {
         return true;
     }
 

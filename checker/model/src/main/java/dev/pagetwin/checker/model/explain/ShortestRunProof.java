@@ -67,7 +67,7 @@ public final class ShortestRunProof {
     public ExplorationSettings searchForShorterRun() {
         // Symmetry reduction merges states that differ only in their numbering. Of a design's own data, it sees only
         // the saved tags of each swap slot. If the design has more data, the reduction could miss a shorter run.
-        boolean isSymmetryReductionSafe = design.savesTagsBySlot();
+        boolean isSymmetryReductionSafe = design.addsOnlyTagsPerSlot();
         int maxSteps = Math.max(1, cex.steps().size() - 1);
         // With races, the search could save a step by moving a load or store into the middle of another step. That run
         // would be shorter, but no easier to understand.

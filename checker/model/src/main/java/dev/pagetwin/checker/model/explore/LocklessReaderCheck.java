@@ -53,7 +53,7 @@ final class LocklessReaderCheck {
     /** Begins a cache key for the step that has just run. What a reader sees depends on its writes and the design. */
     LongArrayList beginKeyOfLastStep() {
         LongArrayList key = new LongArrayList();
-        quick.appendLastEventsTo(key);
+        quick.appendLastEventsToCacheKey(key);
         key.addAll(loadedDesignState);
         return key;
     }
@@ -72,7 +72,7 @@ final class LocklessReaderCheck {
             return;
         }
         int appliedMonitors = runAtEachMoment(action, readers, sink);
-        if (appliedMonitors == QuickChecks.WRONG) {
+        if (appliedMonitors == QuickChecks.CHECK_FAILED) {
             return;
         }
         if (monitorsOfPassedSteps.size() == MAX_CACHED_STEPS) {
@@ -82,7 +82,7 @@ final class LocklessReaderCheck {
         CoverageCounters.countMonitors(appliedMonitors, sink);
     }
 
-    /** Returns the bit mask of the monitors that applied to any run, or {@link QuickChecks#WRONG} if a run failed. */
+    /** Returns the bit mask of the monitors that applied to any run, or {@link QuickChecks#CHECK_FAILED} if a run failed. */
     private int runAtEachMoment(int action, List<PteRace> readers, Sink sink) {
         int appliedMonitors = 0;
         boolean hasFailed = false;
@@ -90,7 +90,7 @@ final class LocklessReaderCheck {
             PteRace moment = RaceMoments.first(reader);
             while (moment != null) {
                 QuickChecks.RacedStepResult run = runWithRace(action, moment);
-                if (run.appliedMonitors() == QuickChecks.WRONG) {
+                if (run.appliedMonitors() == QuickChecks.CHECK_FAILED) {
                     hasFailed = true;
                     // The slow, full check describes the failure, and reports it.
                     judge.judgeInFull(action, sink);
@@ -102,7 +102,7 @@ final class LocklessReaderCheck {
             loaded.endVariant();
             kernel.setMayHaveChanged(true);
         }
-        return hasFailed ? QuickChecks.WRONG : appliedMonitors;
+        return hasFailed ? QuickChecks.CHECK_FAILED : appliedMonitors;
     }
 
     private QuickChecks.RacedStepResult runWithRace(int action, PteRace race) {

@@ -47,7 +47,7 @@ final class PairExpander extends MachineExpander {
 
     /**
      * For each action, the ordinal of the {@link Rejection} that the specification gives in the loaded state, or
-     * {@link QuickChecks#ENABLED} if the action is allowed.
+     * {@link QuickChecks#NOT_REJECTED} if the action is allowed.
      */
     private final int[] rejections;
 
@@ -156,7 +156,7 @@ final class PairExpander extends MachineExpander {
         for (int action = 0; action < rejections.length; action++) {
             kernel.restore();
             Rejection rejection = actionTable.op(action).guard(loaded.machine());
-            rejections[action] = rejection == null ? QuickChecks.ENABLED : rejection.ordinal();
+            rejections[action] = rejection == null ? QuickChecks.NOT_REJECTED : rejection.ordinal();
             if (rejection != null && !isRejectedWithoutEffect(action, rejection)) {
                 foundMismatch = true;
                 judge.judgeInFull(action, sink);
@@ -179,7 +179,7 @@ final class PairExpander extends MachineExpander {
         kernel.setMayHaveChanged(false);
         judge.beginState();
         for (int action = 0; action < rejections.length; action++) {
-            if (rejections[action] == QuickChecks.ENABLED) {
+            if (rejections[action] == QuickChecks.NOT_REJECTED) {
                 stepRunner.takeWithAllVariants(action, sink);
             } else {
                 sink.count(CoverageCounters.indexOfRejection(actionTable.kind(action), rejections[action]));

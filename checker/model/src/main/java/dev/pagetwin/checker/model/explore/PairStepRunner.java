@@ -81,7 +81,7 @@ final class PairStepRunner {
 
     /** Emits the successor of the step that has just run, or reports its failure. Returns whether it was correct. */
     private boolean judgeStep(int action, Outcome expected, int appliedMonitors, Sink sink) {
-        if (appliedMonitors != QuickChecks.WRONG && judge.emitIfQuickChecksPass(action, expected, sink)) {
+        if (appliedMonitors != QuickChecks.CHECK_FAILED && judge.emitIfQuickChecksPass(action, expected, sink)) {
             CoverageCounters.countMonitors(appliedMonitors, sink);
             progressProof.noteStep(loaded.machine(), action, expected.machine());
             return true;

@@ -121,7 +121,7 @@ final class RacedStepRunner {
             kernel.restore();
             QuickChecks.RacedStepResult run = quick.runWithRace(op, loaded.machine());
             HardwareEvent.Marked update = run.hardwareUpdate();
-            if (run.appliedMonitors() == QuickChecks.WRONG) {
+            if (run.appliedMonitors() == QuickChecks.CHECK_FAILED) {
                 // The quick checks have found a problem. The slow, full check decides whether it is a failure.
                 judge.judgeInFull(action, sink);
             } else if (update != null) {

@@ -41,6 +41,6 @@ final class DefaultStepBudget {
         }
         int presets =
                 DesignPresets.supportedBy(Presets.forRandomTests(), design).size();
-        return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
+        return design.hasOnlyArchHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
     }
 }

@@ -60,6 +60,6 @@ record RunStartPlanner(Design design, Compare compare, CpuChooser cpuChooser) {
      * this is pointless for a design that supplies only architecture hooks.
      */
     boolean testsRejections() {
-        return !design.hasOnlyHooks();
+        return !design.hasOnlyArchHooks();
     }
 }

@@ -98,7 +98,7 @@ final class ShortRunPlanner {
         boolean hasSweeps = needsSweeps(design, compare) && hasContinuedRuns;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
         // A design that "has only hooks" supplies the architecture's callbacks, and leaves core mm code as it is.
-        this.activityRunPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
+        this.activityRunPresets = isFullSearch && design.hasOnlyArchHooks() ? ActivityRun.presets(design) : List.of();
     }
 
     private static List<RunStart> onSmallMachines(List<RunStart> starts) {

@@ -52,7 +52,7 @@ final class StressLaps {
         if (runsPerLap == 0) {
             return 0;
         }
-        long firstLapStart = design.hasOnlyHooks() ? 0 : RUNS_BEFORE_FIRST_LAP_OF_CORE_MM;
+        long firstLapStart = design.hasOnlyArchHooks() ? 0 : RUNS_BEFORE_FIRST_LAP_OF_CORE_MM;
         long firstLapEnd = firstLapStart + SPAN_OF_FIRST_LAP;
         if (runs <= firstLapEnd) {
             // For example, half of the lap's stress runs are done halfway through its span.

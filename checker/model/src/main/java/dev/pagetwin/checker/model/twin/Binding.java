@@ -58,16 +58,16 @@ public abstract class Binding {
      * @param to the index after the last to check
      * @param spec the specification's current state
      * @param reasons receives, for each operation, the ordinal of the specification's {@link Rejection}, or {@link
-     *     QuickChecks#ENABLED} if the specification accepts it
+     *     QuickChecks#NOT_REJECTED} if the specification accepts it
      * @return whether the kernel gave the same rejections; if not, {@code reasons} is incomplete
      */
     abstract boolean rejectsAlike(Kernel kernel, Op[] ops, int from, int to, Machine spec, int[] reasons);
 
     // ---- conversions that the generated subclasses call
 
-    /** The ordinal of a rejection, or {@link QuickChecks#ENABLED} if there is none. */
+    /** The ordinal of a rejection, or {@link QuickChecks#NOT_REJECTED} if there is none. */
     static int ordinal(@Nullable Rejection reason) {
-        return reason == null ? QuickChecks.ENABLED : reason.ordinal();
+        return reason == null ? QuickChecks.NOT_REJECTED : reason.ordinal();
     }
 
     /** Whether an allocation failure is to be injected. For a kernel method that takes this as a boolean. */

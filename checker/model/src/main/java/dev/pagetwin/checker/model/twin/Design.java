@@ -34,7 +34,7 @@ public interface Design {
      * Returns the closest configuration of swap and tag handling that the design supports. For example, SPARC's design
      * changes every profile so that tags are saved when a page is unmapped.
      */
-    default Profile profile(Profile profile) {
+    default Profile adaptProfile(Profile profile) {
         return profile;
     }
 
@@ -68,12 +68,12 @@ public interface Design {
      * Whether the design replaces only arch hooks, and uses the reference's core mm code. Such a design rejects exactly
      * the steps that the reference rejects.
      */
-    default boolean hasOnlyHooks() {
+    default boolean hasOnlyArchHooks() {
         return false;
     }
 
     /**
-     * Narrower than {@link #hasOnlyHooks}: whether the design's hooks only store the tags of swapped-out pages, and
+     * Narrower than {@link #hasOnlyArchHooks}: whether the design's hooks only store the tags of swapped-out pages, and
      * have nothing to do with page tables.
      */
     default boolean onlyStoresSwapTags() {
@@ -87,7 +87,7 @@ public interface Design {
      * may use <em>symmetry reduction</em>: it treats states as one if they differ only in the numbering of processes,
      * pages or slots.
      */
-    default boolean savesTagsBySlot() {
+    default boolean addsOnlyTagsPerSlot() {
         return true;
     }
 
@@ -176,7 +176,7 @@ public interface Design {
      * Short phrases for the minor parts of the design that the run has not tested. A PASS lists them as "not tested".
      * The important parts, which prevent a PASS, are the {@link #untestedParts}.
      */
-    default List<String> notTestedRemarks() {
+    default List<String> minorUntestedParts() {
         return List.of();
     }
 

@@ -64,7 +64,7 @@ public record Difference(StatePath place, String spec, String impl) {
     }
 
     /** Whether the step has returned a wrong tag or value to the program. A wrong 0 does not count. */
-    boolean isWrongNonZeroRead() {
+    boolean returnsForeignValue() {
         return isResult() && spec.matches(HEX_NUMBER) && impl.matches(NON_ZERO_HEX_NUMBER);
     }
 

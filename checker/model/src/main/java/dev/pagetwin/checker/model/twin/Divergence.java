@@ -63,7 +63,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
 
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
     public boolean leaksInformation() {
-        return broken.contains("NoStaleTags") || differences.stream().anyMatch(Difference::isWrongNonZeroRead);
+        return broken.contains("NoStaleTags") || differences.stream().anyMatch(Difference::returnsForeignValue);
     }
 
     /**

@@ -52,7 +52,7 @@ public final class FailingRaceFinder {
         QuickChecks checks = new QuickChecks(alone, monitors);
         Binding kernelMethod = Binding.forOperation(op);
         Result expected = op.apply(before).result();
-        boolean failsAlone = checks.runAndCheckEvents(kernelMethod, op, before, expected) == QuickChecks.WRONG;
+        boolean failsAlone = checks.runAndCheckEvents(kernelMethod, op, before, expected) == QuickChecks.CHECK_FAILED;
         if (failsAlone) {
             return op;
         }

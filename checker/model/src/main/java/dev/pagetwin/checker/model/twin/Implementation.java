@@ -142,7 +142,7 @@ public final class Implementation {
      * ended up clean. The kernel cannot notice this itself, so the caller finds it by comparing states. The loss is
      * added to the {@link #events}, where the rules about hardware events will see it.
      */
-    void addLostDirtyBit() {
+    void reportLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
     }
 
@@ -178,7 +178,7 @@ public final class Implementation {
      * {@link #readState} and {@link #readAccounting} together, and faster if the kernel is exactly in the state {@code
      * spec}. If the state that was read equals {@code spec}, the result holds that very object.
      */
-    ObservedState observe(Machine spec) {
+    ObservedState readStateAndAccounting(Machine spec) {
         if (matchesExactly(spec)) {
             return new ObservedState(spec, expectedCounts.accounting());
         }
@@ -187,10 +187,10 @@ public final class Implementation {
     }
 
     /**
-     * Like {@link #observe}, but each allocated page has the tags that it really has, even where a difference would be
+     * Like {@link #readStateAndAccounting}, but each allocated page has the tags that it really has, even where a difference would be
      * tolerated. The tags of free frames are left out.
      */
-    ObservedState observeActualTags(Machine spec) {
+    ObservedState readStateWithActualTags(Machine spec) {
         if (matchesExactly(spec)) {
             return new ObservedState(spec, expectedCounts.accounting());
         }

@@ -156,7 +156,7 @@ public final class LivenessCheck<S extends Object> {
         while (best.isBusy() && !open.isEmpty() && seen.size() <= MAX_STATES) {
             // Each round tries one more step from the best state, which stays queued until it has no step left.
             ReachedState<S> from = open.element();
-            Op step = from.takeUntriedStep(finishingSteps);
+            Op step = from.advanceToNextUntriedStep(finishingSteps);
             if (step == null) {
                 open.remove();
                 continue;

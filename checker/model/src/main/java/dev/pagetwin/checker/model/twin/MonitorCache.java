@@ -26,10 +26,10 @@ final class MonitorCache {
     private final LongArrayList key = new LongArrayList();
 
     /**
-     * The bits of {@link Oracle#appliedMonitors}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is
+     * The bits of {@link Oracle#appliedMonitors}, or {@link QuickChecks#CHECK_FAILED} if one of {@link Monitors#ALL} is
      * violated.
      */
-    int appliedMonitorsOrWrong(Machine before, EventLog log) {
+    int judgeEvents(Machine before, EventLog log) {
         key.clear();
         log.appendToCacheKey(key);
         for (int pfn = 0; pfn < before.bounds().pages(); pfn++) {
@@ -41,7 +41,7 @@ final class MonitorCache {
 
     private int judgeAndRemember(Machine before, EventLog log) {
         if (!oracle.brokenMonitors(before, log.decode()).isEmpty()) {
-            return QuickChecks.WRONG;
+            return QuickChecks.CHECK_FAILED;
         }
         if (verdicts.size() == MAX_ENTRIES) {
             verdicts.clear();

@@ -34,13 +34,13 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  */
 public final class QuickChecks {
     /** Stands in place of the ordinal of a {@link Rejection} if the specification accepts the operation. */
-    public static final int ENABLED = -1;
+    public static final int NOT_REJECTED = -1;
 
     /**
      * The answer for a step that has failed its check. For a step that passes, the answer is the bit mask {@link
      * Oracle#appliedMonitors}, with which a search counts how often each monitor was put to the test.
      */
-    public static final int WRONG = -1;
+    public static final int CHECK_FAILED = -1;
 
     private static final int NO_MONITOR_APPLIED = 0;
 
@@ -77,19 +77,19 @@ public final class QuickChecks {
      * Runs a step, and checks its result and hardware events.
      *
      * @param binding calls the kernel's method for this kind of operation
-     * @return {@link #WRONG} if the result is wrong or a monitor is broken; otherwise the mask of applied monitors
+     * @return {@link #CHECK_FAILED} if the result is wrong or a monitor is broken; otherwise the mask of applied monitors
      */
     public int runAndCheckEvents(Binding binding, Op op, Machine before, Result expected) {
         try {
             Result actual = ResultDecoder.decode(run(binding, op));
             if (!Objects.equals(actual, expected)) {
-                return WRONG;
+                return CHECK_FAILED;
             }
             // Without events, no monitor applies.
-            return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.appliedMonitorsOrWrong(before, log);
+            return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.judgeEvents(before, log);
         } catch (Throwable e) {
             keepException(e);
-            return WRONG;
+            return CHECK_FAILED;
         }
     }
 
@@ -97,7 +97,7 @@ public final class QuickChecks {
      * What happened in a step that raced with another CPU's access.
      *
      * @param result the implementation's result
-     * @param appliedMonitors {@link #WRONG} if the step {@link #hasFailed}; otherwise the mask of the monitors that
+     * @param appliedMonitors {@link #CHECK_FAILED} if the step {@link #hasFailed}; otherwise the mask of the monitors that
      *     have applied to the other CPU's events. For the step's own events, {@link #runAndCheckEvents} gives the mask
      * @param hardwareUpdate the update of the young or dirty bit by hardware, or null if the access changed no PTE
      * @param overlapped whether the access really happened during the step, and not after it
@@ -106,7 +106,7 @@ public final class QuickChecks {
             Result result, int appliedMonitors, HardwareEvent.@Nullable Marked hardwareUpdate, boolean overlapped) {
         /** Whether a monitor is broken, or the design has thrown. */
         public boolean hasFailed() {
-            return appliedMonitors == WRONG;
+            return appliedMonitors == CHECK_FAILED;
         }
     }
 
@@ -117,15 +117,15 @@ public final class QuickChecks {
     public RacedStepResult runWithRace(Raced op, Machine before) {
         try {
             Result result = ResultDecoder.decode(run(Binding.forOperation(op), op));
-            boolean ownEventsPass = monitors.appliedMonitorsOrWrong(before, log) != WRONG;
+            boolean ownEventsPass = monitors.judgeEvents(before, log) != CHECK_FAILED;
             boolean allEventsPass = ownEventsPass
                     && oracle.brokenMonitors(before, log.raceEvents()).isEmpty();
-            int appliedMonitors = allEventsPass ? oracle.appliedMonitors() : WRONG;
+            int appliedMonitors = allEventsPass ? oracle.appliedMonitors() : CHECK_FAILED;
             return new RacedStepResult(result, appliedMonitors, log.hardwareUpdate(), impl.raceOverlapped());
         } catch (Throwable e) {
             keepException(e);
             // WRONG makes the caller ask for the full check, so the other values are only placeholders.
-            return new RacedStepResult(Result.OK, WRONG, /* hardwareUpdate= */ null, /* overlapped= */ false);
+            return new RacedStepResult(Result.OK, CHECK_FAILED, /* hardwareUpdate= */ null, /* overlapped= */ false);
         }
     }
 
@@ -153,7 +153,7 @@ public final class QuickChecks {
      * </pre>
      *
      * @param reasons receives the specification's answer to each operation: the ordinal of its {@link Rejection}, or
-     *     {@link #ENABLED}. Incomplete if the result is false
+     *     {@link #NOT_REJECTED}. Incomplete if the result is false
      */
     public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] kindEnds, Machine spec, int[] reasons) {
         // Restart the count of loop iterations, by which an endless loop is detected.
@@ -185,7 +185,7 @@ public final class QuickChecks {
      * Appends the last step's hardware events to a key, so that a search can cache a verdict about these events. The
      * key has as much detail as the monitors need.
      */
-    public void appendLastEventsTo(LongArrayList key) {
+    public void appendLastEventsToCacheKey(LongArrayList key) {
         log.appendToCacheKey(key);
     }
 

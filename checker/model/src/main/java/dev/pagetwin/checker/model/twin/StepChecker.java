@@ -82,7 +82,7 @@ public final class StepChecker {
         AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, implResult, impl, compare);
         if (allowed.lostDirtyBit()) {
             // Another CPU has stored to a page during the step, but the page is clean. Let a monitor report that.
-            impl.addLostDirtyBit();
+            impl.reportLostDirtyBit();
         }
         return judgeAgainst(op, before, allowed, implResult, impl.events(), number);
     }
@@ -135,7 +135,7 @@ public final class StepChecker {
             Result implResult,
             List<HardwareEvent> events,
             int number) {
-        ObservedState implAfter = impl.observe(allowed.machine());
+        ObservedState implAfter = impl.readStateAndAccounting(allowed.machine());
         List<String> broken = brokenRules(op, before, allowed.machine(), implResult, implAfter, events);
         boolean passes =
                 broken.isEmpty() && differences(allowed, implResult, implAfter).isEmpty();
@@ -151,7 +151,7 @@ public final class StepChecker {
             List<HardwareEvent> events,
             int number) {
         // Read the tags that the pages really have, so that the specification can follow the design's choice.
-        ObservedState implAfter = impl.observeActualTags(allowed.machine());
+        ObservedState implAfter = impl.readStateWithActualTags(allowed.machine());
         // A step that saves tags may say "let the allocation fail". A design that allocates nothing succeeds anyway.
         // The invariants must see what has really happened, so rewrite the step to fit the design's result.
         Op asTaken = op == null ? null : TagSaveFailures.withAllocationLike(op, implResult);
@@ -266,7 +266,7 @@ public final class StepChecker {
 
     private List<Difference> changesSincePreviousStep(Machine spec) {
         List<Difference> changes = new ArrayList<>();
-        for (Difference change : impl.differences(spec, impl.observe(spec))) {
+        for (Difference change : impl.differences(spec, impl.readStateAndAccounting(spec))) {
             changes.add(new Difference(change.place().prefixedWith("between steps"), change.spec(), change.impl()));
         }
         return changes;

@@ -53,7 +53,7 @@ class BugsExploredTest {
         ExplorationSettings question = ExplorationSettings.wholePreset(
                         races ? preset(bug) : preset(bug).withoutRaces(),
                         bug.design(),
-                        bug.design().savesTagsBySlot())
+                        bug.design().addsOnlyTagsPerSlot())
                 .onlyMatching(bug::isShownBy)
                 .withDepthLimit(steps);
         List<Op> failing = Exploration.run(question, Options.defaults()).failingSteps();

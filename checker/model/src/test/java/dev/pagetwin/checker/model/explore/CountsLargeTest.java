@@ -43,7 +43,7 @@ class CountsLargeTest extends CountsTest {
     @CsvSource({"tiny-adi-shmem, 99680, 1143052, 32", "tiny-adi, 244112, 2602648, 44"})
     void repairedAdiAgreesInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
         Design repaired = AdiDesign.REPAIRED;
-        check(explored(name, repaired, repaired.savesTagsBySlot(), Options.defaults()), states, transitions, depth);
+        check(explored(name, repaired, repaired.addsOnlyTagsPerSlot(), Options.defaults()), states, transitions, depth);
     }
 
     @ParameterizedTest

@@ -184,7 +184,7 @@ class CountsTest {
     @Tag("slow")
     void repairedAdiAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         Design repaired = AdiDesign.REPAIRED;
-        check(explored(name, repaired, repaired.savesTagsBySlot(), Options.defaults()), states, transitions, depth);
+        check(explored(name, repaired, repaired.addsOnlyTagsPerSlot(), Options.defaults()), states, transitions, depth);
     }
 
     @ParameterizedTest

@@ -68,11 +68,11 @@ class FastPathsTest {
         }
         if (!(op instanceof Raced raced)) {
             return checks.runAndCheckEvents(Binding.forOperation(op), op, before, specified.result())
-                            != QuickChecks.WRONG
+                            != QuickChecks.CHECK_FAILED
                     && isInState.test(specified);
         }
         QuickChecks.RacedStepResult race = checks.runWithRace(raced, before);
-        return race.appliedMonitors() != QuickChecks.WRONG
+        return race.appliedMonitors() != QuickChecks.CHECK_FAILED
                 && (race.hardwareUpdate() == null
                         || Raced.accessDuring(raced)
                                 .outcomes(before, race.hardwareUpdate().contiguous(), raced::apply)

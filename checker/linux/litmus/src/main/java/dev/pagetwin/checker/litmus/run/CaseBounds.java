@@ -134,7 +134,7 @@ final class CaseBounds {
         boolean asynchronous = setup.is(Arg.SWAP, "loop") || setup.is(Arg.SWAP, "file");
         Profile.Device device = asynchronous ? Profile.Device.ASYNC : Profile.Device.SYNC;
         // The design may override these settings. If it needs another kind of device, it cannot run the program.
-        Profile profile = design.profile(new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device));
+        Profile profile = design.adaptProfile(new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device));
         if (profile.device() != device) {
             throw new UnsupportedByModel(
                     "setup swap=" + setup.valueText(Arg.SWAP) + " with the design " + design.name());

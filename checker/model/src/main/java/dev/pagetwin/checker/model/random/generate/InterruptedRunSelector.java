@@ -82,7 +82,7 @@ record InterruptedRunSelector(Design design) {
      */
     private List<List<Object>> combinationsThatCount(InterruptedRun run) {
         List<List<Object>> combinations = new ArrayList<>(run.testedCombinations());
-        if (!design.hasOnlyHooks()) {
+        if (!design.hasOnlyArchHooks()) {
             combinations.addAll(run.testedCodePaths());
         }
         return combinations;

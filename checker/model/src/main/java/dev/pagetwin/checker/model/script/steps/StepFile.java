@@ -129,7 +129,7 @@ public final class StepFile {
      * support the file's profile, the result has the closest profile that the design does support.
      */
     public Bounds bounds(Design design) {
-        return bounds.withProfile(design.profile(bounds.profile()));
+        return bounds.withProfile(design.adaptProfile(bounds.profile()));
     }
 
     /**

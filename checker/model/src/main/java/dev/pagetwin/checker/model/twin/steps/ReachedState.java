@@ -24,7 +24,7 @@ public final class ReachedState<S extends Object> {
 
     private final @Nullable Op stepFromParent;
 
-    /** The position of {@link #takeUntriedStep} in its list. */
+    /** The position of {@link #advanceToNextUntriedStep} in its list. */
     private int nextStepIndex;
 
     private ReachedState(S state, Machine machine, @Nullable ReachedState<S> parent, @Nullable Op stepFromParent) {
@@ -72,7 +72,7 @@ public final class ReachedState<S extends Object> {
     }
 
     /** Returns the next step of the list that {@link #isWorthTrying}, or null. Each call must pass the same list. */
-    public @Nullable Op takeUntriedStep(List<Op> finishingSteps) {
+    public @Nullable Op advanceToNextUntriedStep(List<Op> finishingSteps) {
         while (nextStepIndex < finishingSteps.size()) {
             Op step = finishingSteps.get(nextStepIndex++);
             if (isWorthTrying(step)) {
