@@ -75,11 +75,11 @@ final class SeriesBugs {
             mteBug("swap", "mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
                     .withOrigin("review of " + PatchSubjects.MTE_SWAP)
                     .inDesign(Mte2020Design.FLAG_LAST),
-            // swap_free erases the saved tags before set_pte_at restores them. IMPLICIT models Linux 6.1.20 to 6.1.51.
+            // swap_free erases the saved tags before set_pte_at restores them. The design is Linux 6.1.20 to 6.1.51.
             mteBug("swap", "mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
                     .withOrigin("introduced by commit c145e0b47c77, fixed by " + PatchSubjects.RESTORE_FIX)
                     .inDesign(Mte2020Design.SLOT_FREED_FIRST),
-            // Tags restored at readahead are lost when the clean page is reclaimed. CACHED_ONLY restores tags while the
+            // Tags restored at readahead are lost when the clean page is reclaimed. The design restores tags while the
             // page is in the swap cache, and has no hook for dropping a clean page from that cache.
             mteBug("swap", "mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
                     .withOrigin("review of " + PatchSubjects.MTE_SWAP)

@@ -89,8 +89,8 @@ abstract class MachineExpander implements Expander {
             return;
         }
         // With symmetry reduction, the key is the hash after the canonicalizer has renumbered the ids in a standard
-        // order. That is slow, so the key is cached by fingerprint. Both lookUp and add select the key for keyHi and
-        // keyLo.
+        // order. That is slow, so the key is cached by fingerprint. After lookUp or add, that key is the cache's
+        // last key.
         if (!checkedStates.lookUp(fingerprint)) {
             Fingerprint key = encoder.keyOf(canonicalizer.canonicalEncoding(/* hidden= */ null));
             checkedStates.add(fingerprint, key.hi(), key.lo());
