@@ -71,7 +71,7 @@ public interface TagStorageQueries {
     /** The tag storage block that contains the frame, or null if the frame is not tag storage. */
     default @Nullable Pfn blockAround(Pfn frame) {
         for (Region region : bounds().regions()) {
-            boolean isTagStorage = region.stores(frame.index());
+            boolean isTagStorage = region.isTagPage(frame.index());
             if (isTagStorage) {
                 return Pfn.of(region.block(frame.index()));
             }
@@ -112,7 +112,7 @@ public interface TagStorageQueries {
     /** The frames of a block; empty if no block begins at this frame. */
     default List<Pfn> frames(Pfn block) {
         for (Region region : bounds().regions()) {
-            boolean beginsBlock = region.stores(block.index()) && region.block(block.index()) == block.index();
+            boolean beginsBlock = region.isTagPage(block.index()) && region.block(block.index()) == block.index();
             if (beginsBlock) {
                 return bounds().pfns().subList(block.index(), block.index() + region.blockPages());
             }

@@ -35,7 +35,7 @@ public final class OldSteps {
      * Corrects the step of an {@link #inCurrentSyntax} line: the pages of the folio that have no tags make no
      * allocation.
      */
-    static Op withoutUntaggedPages(Op updated, Bounds bounds, List<Op> earlier) {
+    static Op withAllocationNumberCorrected(Op updated, Bounds bounds, List<Op> earlier) {
         Machine machine = Machine.boot(bounds);
         for (Op op : earlier) {
             machine = op.apply(machine).machine();

@@ -95,7 +95,7 @@ public final class StepReader {
         // The old syntax said at which page of a folio the saving of tags fails. The new syntax says at which
         // allocation, and only tagged pages allocate. The earlier steps tell which pages are tagged.
         List<Op> earlierOps = earlierSteps.stream().map(Step::op).toList();
-        return new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlierOps), step.result());
+        return new Step(OldSteps.withAllocationNumberCorrected(step.op(), bounds, earlierOps), step.result());
     }
 
     private Step parseStep(Line line, int stepNumber) throws CexException {

@@ -53,7 +53,7 @@ class FailNthTest {
                 new Mprotect.ClearTags(mm),
                 new Mprotect.ChangePte(mm));
         Bounds bounds = new Bounds(1, 2, 2, 2, 1, 2, 1, Profile.DEFAULT).withOrder(1);
-        assertThat(OldSteps.withoutUntaggedPages(
+        assertThat(OldSteps.withAllocationNumberCorrected(
                         new Reclaim.Writeback(Pfn.of(0), Op.Alloc.failsFrom(2)), bounds, lastPageTagged))
                 .isEqualTo(new Reclaim.Writeback(Pfn.of(0), Op.Alloc.FAILS));
     }

@@ -65,7 +65,7 @@ final class BestRun {
         }
         Run cleaned = runner.dropRejectedSteps(failing);
         if (!isBetter(cleaned.ops())) {
-            runner.rememberAsRefused(candidate);
+            runner.skipFromNowOn(candidate);
             return false;
         }
         adopt(cleaned);
@@ -98,7 +98,7 @@ final class BestRun {
     void avoidRareCalls() {
         avoidsRareCalls = true;
         // The caller goes on to offerWithFewerRareCalls(). A candidate that was too long for offer() may do there.
-        runner.forgetRefusals();
+        runner.stopSkipping();
     }
 
     /**
@@ -121,7 +121,7 @@ final class BestRun {
         }
         adopt(cleaned);
         // The best run may have grown, so a candidate that was too long before may now be better.
-        runner.forgetRefusals();
+        runner.stopSkipping();
         return true;
     }
 
@@ -138,7 +138,7 @@ final class BestRun {
     void avoidOverlappingCalls() {
         countsOverlappingCalls = true;
         complexity = complexityOf(ops());
-        runner.forgetRefusals();
+        runner.stopSkipping();
     }
 
     /** Whether any calls overlap. Always false before {@link #avoidOverlappingCalls}. */

@@ -61,7 +61,7 @@ final class CandidateRunner {
         if (wantedFailure.matches(found.divergence())) {
             return found;
         }
-        rememberAsRefused(candidate);
+        skipFromNowOn(candidate);
         return null;
     }
 
@@ -94,14 +94,14 @@ final class CandidateRunner {
         return rest;
     }
 
-    /** Keeps a candidate from being run again, until {@link #forgetRefusals}. */
-    void rememberAsRefused(List<Op> candidate) {
+    /** Keeps a candidate from being run again, until {@link #stopSkipping}. */
+    void skipFromNowOn(List<Op> candidate) {
         if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
             candidatesToSkip.add(List.copyOf(candidate));
         }
     }
 
-    void forgetRefusals() {
+    void stopSkipping() {
         candidatesToSkip.clear();
     }
 
