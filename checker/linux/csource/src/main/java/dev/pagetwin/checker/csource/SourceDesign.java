@@ -310,7 +310,7 @@ public final class SourceDesign implements Design {
             return new StoreInC(compiler).ignoringLeaks();
         }
         // StoreInC is always correct. PerSlotStoreInC has smaller snapshots, but is correct only for some C code. A
-        // search that wants those snapshots calls savesTagsBySlot() before it boots the design.
+        // search that wants those snapshots calls addsOnlyTagsPerSlot() before it boots the design.
         return savesBySlot == SavesBySlot.YES ? new PerSlotStoreInC(compiler) : new StoreInC(compiler);
     }
 

@@ -64,8 +64,8 @@ final class PairStepRunner {
         kernel.prepareForStep();
         Op op = loaded.currentOp(action);
         Outcome expected = op.step(loaded.machine());
-        // Monitors are rules about a step's PTE writes and TLB flushes. The answer is WRONG if the kernel breaks one or
-        // gives a wrong result. Otherwise it is a bit mask of the monitors that have applied, for coverage.
+        // Monitors are rules about a step's PTE writes and TLB flushes. The answer is CHECK_FAILED if the kernel
+        // breaks one or gives a wrong result. Otherwise it is a bit mask of the applied monitors, for coverage.
         int appliedMonitors =
                 quick.runAndCheckEvents(actionTable.binding(action), op, loaded.machine(), expected.result());
         if (!loaded.isTakingVariant()) {

@@ -77,7 +77,7 @@ public final class QuickChecks {
      * Runs a step, and checks its result and hardware events.
      *
      * @param binding calls the kernel's method for this kind of operation
-     * @return {@link #CHECK_FAILED} if the result is wrong or a monitor is broken; otherwise the mask of applied monitors
+     * @return {@link #CHECK_FAILED} if the result is wrong or a monitor is broken; otherwise the applied monitors
      */
     public int runAndCheckEvents(Binding binding, Op op, Machine before, Result expected) {
         try {
@@ -97,7 +97,7 @@ public final class QuickChecks {
      * What happened in a step that raced with another CPU's access.
      *
      * @param result the implementation's result
-     * @param appliedMonitors {@link #CHECK_FAILED} if the step {@link #hasFailed}; otherwise the mask of the monitors that
+     * @param appliedMonitors {@link #CHECK_FAILED} if the step {@link #hasFailed}; otherwise the monitors that
      *     have applied to the other CPU's events. For the step's own events, {@link #runAndCheckEvents} gives the mask
      * @param hardwareUpdate the update of the young or dirty bit by hardware, or null if the access changed no PTE
      * @param overlapped whether the access really happened during the step, and not after it
@@ -124,7 +124,7 @@ public final class QuickChecks {
             return new RacedStepResult(result, appliedMonitors, log.hardwareUpdate(), impl.raceOverlapped());
         } catch (Throwable e) {
             keepException(e);
-            // WRONG makes the caller ask for the full check, so the other values are only placeholders.
+            // CHECK_FAILED makes the caller ask for the full check, so the other values are only placeholders.
             return new RacedStepResult(Result.OK, CHECK_FAILED, /* hardwareUpdate= */ null, /* overlapped= */ false);
         }
     }
