@@ -210,7 +210,7 @@ public final class ActivityRun {
         // A loose comparison, such as Compare.REFINEMENT, lets the design allocate in its own way. Then the failure may
         // hit a random one of the step's allocations.
         boolean failsRandomAllocation = run.twin().comparison().permitsDesignChoices() && random.nextBoolean();
-        Op.Alloc failure = failsRandomAllocation ? RandomGoals.randomAllocationFailure(bounds, random) : Op.Alloc.FAILS;
+        Op.Alloc failure = failsRandomAllocation ? RandomGoals.SaveFailures.draw(bounds, random) : Op.Alloc.FAILS;
         Op failingStep = save.withTagalloc(failure);
         boolean specificationAccepts = failingStep.guard(run.machine()) == null;
         return specificationAccepts && run.allows(failingStep) ? failingStep : op;

@@ -88,7 +88,7 @@ record InterruptedRun(
     List<List<Object>> testedCombinations() {
         // The history lists the activities that led to the start state.
         List<Object> historyAndVictim = List.of(start.history(), victim);
-        List<List<Object>> combinations = new ArrayList<>(situation.testedPairs(historyAndVictim));
+        List<List<Object>> combinations = new ArrayList<>(situation.coverage().testedPairs(historyAndVictim));
         if (hasDoubleInterruptions) {
             // A run with single interruptions lacks this entry, and so cannot be selected in place of this run.
             combinations.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
@@ -102,7 +102,7 @@ record InterruptedRun(
      */
     List<List<Object>> testedCodePaths() {
         List<List<Object>> triples = new ArrayList<>();
-        for (Object property : situation.valuesThatSelectCodePaths()) {
+        for (Object property : situation.coverage().valuesThatSelectCodePaths()) {
             triples.add(List.of(start.history(), victim, property));
         }
         return triples;

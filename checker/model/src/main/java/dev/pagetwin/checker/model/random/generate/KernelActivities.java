@@ -30,7 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * swapoff, migration and splitting a folio. A folio is named by its first frame, {@code head}.
  *
  * <p>Each activity is returned as a {@link Goal}. A goal is a function that takes the current state of the
- * specification, and returns the next step, or null at the end. Goals are built from these parts:
+ * specification, and returns the next step, or null at the end. The superclass supplies common goals, such as
+ * {@code swapOut} and {@code unuse}, and most of these building blocks:
  *
  * <ul>
  *   <li>{@link Goal#REACHED} has no steps, and stands for "does not apply here".
@@ -122,7 +123,8 @@ final class KernelActivities extends KernelGoals {
             return Goal.REACHED;
         }
         SwapDeviceId device = SwapDeviceId.FIRST;
-        Goal removeFromSwapCache = this::stepToRemoveFolioFromSwapCache;
+        // Swapoff also empties the swap cache. Remove one folio, which need not be the folio at this address.
+        Goal removeFromSwapCache = this::stepToRemoveAnyFolioFromSwapCache;
         return goalOfOneStep(new Swapoff(device))
                 .then(unuse(mm, va))
                 .then(removeFromSwapCache.once())
@@ -131,7 +133,7 @@ final class KernelActivities extends KernelGoals {
     }
 
     /** The step for the first folio that can leave the swap cache, or null if there is none. */
-    private @Nullable Op stepToRemoveFolioFromSwapCache(Machine m) {
+    private @Nullable Op stepToRemoveAnyFolioFromSwapCache(Machine m) {
         Op[] removals = m.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new);
         return firstPossible(m, removals);
     }
@@ -185,9 +187,9 @@ final class KernelActivities extends KernelGoals {
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */
     private @Nullable Op stepToEndMigration(Machine m) {
         for (Pfn head : m.folios().keys()) {
-            Op stepToUnlock = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
-            if (stepToUnlock != null) {
-                return stepToUnlock;
+            Op step = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
+            if (step != null) {
+                return step;
             }
         }
         return null;

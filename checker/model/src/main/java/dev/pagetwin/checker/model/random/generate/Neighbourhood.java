@@ -23,6 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * would hardly ever touch the same page.
  */
 final class Neighbourhood {
+    /** The number of random frames, and also of random slots, in a neighbourhood. */
+    private static final int RANDOM_FRAMES_AND_SLOTS = 2;
+
     private final Bounds bounds;
     private final Set<Va> addresses = new LinkedHashSet<>();
     private final Set<Integer> lengths = new LinkedHashSet<>();
@@ -42,19 +45,21 @@ final class Neighbourhood {
     static Neighbourhood around(Machine m, Va centre, RandomNumbers random) {
         Bounds bounds = m.bounds();
         Neighbourhood near = new Neighbourhood(bounds);
+        int addressSpacePages = bounds.vas();
+        // On a machine without contpte, a block has the size of the largest folio.
         int blockPages = bounds.contPtes();
         int blockStart = alignDown(centre.index(), blockPages);
         int nextBlockStart = blockStart + blockPages;
-        int randomBlockStart = alignDown(random.nextInt(bounds.vas()), blockPages);
+        int randomBlockStart = alignDown(random.nextInt(addressSpacePages), blockPages);
         for (int va : List.of(centre.index(), blockStart, nextBlockStart - 1, nextBlockStart, randomBlockStart)) {
-            // Wrap around at the end of the address space, which has vas() pages.
-            near.add(m, Va.of(va % bounds.vas()));
+            // Wrap around at the end of the address space.
+            near.add(m, Va.of(va % addressSpacePages));
         }
         for (int length : List.of(1, blockPages, 2 * blockPages, 1 + random.nextInt(2 * blockPages))) {
-            near.lengths.add(Math.min(length, bounds.vas()));
+            near.lengths.add(Math.min(length, addressSpacePages));
         }
         int folioPages = 1 << bounds.order();
-        for (int i = 0; i < 2; i++) {
+        for (int i = 0; i < RANDOM_FRAMES_AND_SLOTS; i++) {
             near.frames.add(Pfn.of(alignDown(random.nextInt(bounds.pages()), folioPages)));
             near.slots.add(SlotId.of(alignDown(random.nextInt(bounds.slots()), folioPages)));
         }

@@ -26,7 +26,7 @@ final class OpTable {
     /** The names of the content arguments. */
     private static final Set<String> CONTENT_ARGUMENTS = Set.of("data", "tag", "granule", "granules", "objects");
 
-    /** The most steps that {@link #findEnabledStep} looks at. */
+    /** The most steps that {@link #findEnabledStep} looks at, including those that it skips. */
     private static final int MAX_TRIES = 24;
 
     /**
@@ -90,45 +90,35 @@ final class OpTable {
      * Searches a random sample of the table for a step that is enabled in state {@code m}, and that {@code allowed}
      * accepts. Returns null if the sample has none.
      *
-     * <p>The search learns from rejections. If one step is rejected because process B does not exist, it skips all
-     * other steps whose first argument is B.
+     * <p>The search learns from rejections. If one step is rejected because process B does not exist, B is <em>ruled
+     * out</em> as the first argument, and the search skips all other steps of B.
      *
      * @param mayFail whether the step may inject a failure, such as a failed allocation
      */
     @Nullable
     Op findEnabledStep(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
-        // A set of values of the first argument, with one bit for each.
-        long hopelessFirstArguments = 0;
+        // The ruled-out values of the first argument. A long serves as the set, so that the search allocates none.
+        long ruledOut = 0;
         int number = random.nextInt(steps.count);
         int tries = Math.min(steps.count, MAX_TRIES);
-        for (int i = 0; i < tries; i++) {
-            boolean areAllHopeless = Long.bitCount(hopelessFirstArguments) >= steps.valuesOfFirstArgument();
-            if (areAllHopeless) {
-                break;
-            }
+        for (int i = 0; i < tries && !hasEveryFirstArgument(ruledOut); i++) {
             number = (int) ((number + STRIDE) % steps.count);
-            long firstArgumentBit = bitOfFirstArgument(number);
-            if ((hopelessFirstArguments & firstArgumentBit) != 0) {
+            if (hasFirstArgumentOf(ruledOut, number)) {
                 continue;
             }
             Op op = steps.get(number);
             Rejection rejection = op.guard(m);
             if (rejection == null) {
+                // The step is enabled.
                 Op withContent = steps.withRandomContent(op, random);
                 if ((mayFail || !injectsFailure(op)) && allowed.test(withContent)) {
                     return withContent;
                 }
             } else if (isDueToFirstArgumentAlone(rejection, op)) {
-                hopelessFirstArguments |= firstArgumentBit;
+                ruledOut = plusFirstArgumentOf(ruledOut, number);
             }
         }
         return null;
-    }
-
-    /** The bit for a step's first argument. If the values are too many for a long, it is 0, and no step is skipped. */
-    private long bitOfFirstArgument(int number) {
-        boolean fitsInLong = steps.valuesOfFirstArgument() <= FirstArgumentRejections.MAX_VALUES;
-        return fitsInLong ? 1L << steps.indexOfFirstArgument(number) : 0;
     }
 
     private boolean injectsFailure(Op op) {
@@ -136,9 +126,27 @@ final class OpTable {
     }
 
     private boolean isDueToFirstArgumentAlone(Rejection rejection, Op op) {
-        // The first test is quick, and the second rules out the few exceptions.
-        return firstArgumentRejections.contains(rejection)
-                && FirstArgumentRejections.forStep(kind, op).contains(rejection);
+        if (!firstArgumentRejections.contains(rejection)) {
+            return false;
+        }
+        // A few steps are exceptions. If an uneven split of a folio is rejected, another split of it may still succeed.
+        return FirstArgumentRejections.forStep(kind, op).contains(rejection);
+    }
+
+    // ---- a set of values of the first argument, stored in a long: bit n stands for the nth value
+
+    private boolean hasEveryFirstArgument(long set) {
+        return Long.bitCount(set) >= steps.valuesOfFirstArgument();
+    }
+
+    private boolean hasFirstArgumentOf(long set, int stepNumber) {
+        return (set & (1L << steps.indexOfFirstArgument(stepNumber))) != 0;
+    }
+
+    /** If a long has too few bits for the values, the set stays empty. The search then skips no step. */
+    private long plusFirstArgumentOf(long set, int stepNumber) {
+        boolean fitsInLong = steps.valuesOfFirstArgument() <= FirstArgumentRejections.MAX_VALUES;
+        return fitsInLong ? set | (1L << steps.indexOfFirstArgument(stepNumber)) : set;
     }
 
     /**
@@ -160,7 +168,10 @@ final class OpTable {
 
         private final boolean hasContent;
 
-        /** The steps built so far, by number. Empty if there are too many steps to cache. */
+        /**
+         * The steps built so far, by number. Empty if there are too many steps to cache. Needs no lock: steps are
+         * immutable, so at worst two threads build the same step.
+         */
         private final @Nullable Op[] cache;
 
         NumberedSteps(OpKind kind, List<List<@Nullable Object>> values) {
@@ -219,11 +230,10 @@ final class OpTable {
             }
             List<@Nullable Object> arguments = new ArrayList<>(radices.length);
             for (int i = 0; i < radices.length; i++) {
-                boolean isContentOrHasOneValue = radices[i] == 1;
-                arguments.add(
-                        isContentOrHasOneValue
-                                ? random.pick(values.get(i))
-                                : kind.args().get(i).of(op));
+                // A content argument has radix 1. So has an argument with a single value, which the draw then returns.
+                boolean isDrawn = radices[i] == 1;
+                OpKind.Arg argument = kind.args().get(i);
+                arguments.add(isDrawn ? random.pick(values.get(i)) : argument.of(op));
             }
             return kind.make(arguments);
         }

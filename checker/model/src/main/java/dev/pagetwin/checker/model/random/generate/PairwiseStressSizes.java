@@ -27,6 +27,9 @@ import java.util.List;
 final class PairwiseStressSizes {
     private static final List<Boolean> NO_OR_YES = List.of(false, true);
 
+    /** A run on a machine with dynamic tag storage fills this many pages, or one folio if that is larger. */
+    private static final int MIN_PAGES_WITH_TAG_STORAGE = 72;
+
     /** The kind of memory with which a run fills swap. */
     private record SwappedMemory(boolean isShmem, int folioOrder) {}
 
@@ -43,7 +46,7 @@ final class PairwiseStressSizes {
         PairwiseTable table = new PairwiseTable();
         Parameter<Integer> filledPages = table.addParameter(List.of(32, 80, 144));
         Parameter<Integer> processes = table.addParameter(List.of(1, 2, 3));
-        // A page has one granule for each tag, so this parameter stands for the page size.
+        // A granule is the 16 bytes that share one tag, so the granules per page stand for the page size.
         Parameter<Integer> granules = table.addParameter(List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K));
         Parameter<SwappedMemory> memory = table.addParameter(SWAPPED_MEMORIES);
         Parameter<Integer> devices = table.addParameter(List.of(1, 2));
@@ -63,13 +66,14 @@ final class PairwiseStressSizes {
             int framesOfThreeFolios = 3 * (1 << order);
             int frames = row.get(hasSpareFrames) ? pages + 16 : Math.max(FEW_FRAMES, framesOfThreeFolios);
             // A shmem file is a little longer than the range that maps it. Without shmem, the file is empty.
-            int filePages = row.get(memory).isShmem() ? pages + 3 : 0;
+            int shmemFilePages = row.get(memory).isShmem() ? pages + 3 : 0;
             // There are twice as many addresses as pages, so that mremap can move them.
+            int addresses = 2 * pages;
             Bounds bounds = minimalMachine(row.get(hasSlotCache), row.get(isAsync))
                     .withPages(frames)
-                    .withSizes(row.get(processes), /* newVas= */ 2 * pages, slots)
+                    .withSizes(row.get(processes), addresses, slots)
                     .withGranules(row.get(granules))
-                    .withOffsets(filePages)
+                    .withOffsets(shmemFilePages)
                     .withOrder(order)
                     .withDevices(row.get(devices));
             int number = sizes.size() + 1;
@@ -85,20 +89,22 @@ final class PairwiseStressSizes {
         Parameter<Integer> folios = table.addParameter(List.of(2, 3));
         Parameter<Integer> processes = table.addParameter(List.of(2, 3));
         // A block has 16 PTEs with 4 KB pages, and 32 with 64 KB pages.
-        Parameter<Integer> ptesPerBlock = table.addParameter(List.of(16, 32));
+        Parameter<Integer> ptesPerContpteBlock = table.addParameter(List.of(16, 32));
 
         List<StressSize> sizes = new ArrayList<>();
         for (Row row : table.generateRows(random)) {
-            int folioPages = row.get(ptesPerBlock) * row.get(blocksPerFolio);
+            int folioPages = row.get(ptesPerContpteBlock) * row.get(blocksPerFolio);
             int pages = folioPages * row.get(folios);
             int folioOrder = Integer.numberOfTrailingZeros(folioPages);
             int frames = pages + folioPages;
+            int addresses = 2 * pages;
+            int slots = folioPages;
             Bounds bounds = minimalMachine(/* slotCache= */ false, /* async= */ false)
                     .withGranules(FEW_GRANULES)
                     .withPages(frames)
-                    .withSizes(row.get(processes), /* newVas= */ 2 * pages, /* newSlots= */ folioPages)
+                    .withSizes(row.get(processes), addresses, slots)
                     .withOrder(folioOrder)
-                    .withCont(row.get(ptesPerBlock));
+                    .withCont(row.get(ptesPerContpteBlock));
             int number = sizes.size() + 1;
             sizes.add(stressSizeFor("contpte-" + number, bounds, pages, /* steps= */ 300));
         }
@@ -123,9 +129,11 @@ final class PairwiseStressSizes {
         for (Row row : table.generateRows(random)) {
             int order = row.get(folioOrder);
             int folioPages = 1 << order;
-            int pages = Math.max(72, folioPages);
+            int pages = Math.max(MIN_PAGES_WITH_TAG_STORAGE, folioPages);
+            int addresses = pages + folioPages;
+            int slots = 4;
             Bounds machine = minimalMachine(/* slotCache= */ false, /* async= */ false)
-                    .withSizes(row.get(processes), /* newVas= */ pages + folioPages, /* newSlots= */ 4);
+                    .withSizes(row.get(processes), addresses, slots);
             int regionStart = row.get(isRegionUnaligned) ? random.pick(unalignedStarts) : 0;
             Bounds bounds = withTagStorage(machine, row.get(blocks), row.get(pagesPerBlock), regionStart);
             int number = sizes.size() + 1;

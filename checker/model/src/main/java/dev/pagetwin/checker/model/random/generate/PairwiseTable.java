@@ -109,8 +109,10 @@ final class PairwiseTable {
 
     /** A unique number for a pair, which is two columns with the index of a value of each. */
     private int pairNumber(int firstColumn, int firstValue, int secondColumn, int secondValue) {
-        // The four numbers are the digits of a mixed-radix number.
-        int firstColumnAndValue = firstColumn * largestValueCount + firstValue;
-        return (firstColumnAndValue * valueCounts.size() + secondColumn) * largestValueCount + secondValue;
+        // Number all values of all columns. The pair is then a cell in a square table of those numbers.
+        int first = firstColumn * largestValueCount + firstValue;
+        int second = secondColumn * largestValueCount + secondValue;
+        int tableWidth = valueCounts.size() * largestValueCount;
+        return first * tableWidth + second;
     }
 }

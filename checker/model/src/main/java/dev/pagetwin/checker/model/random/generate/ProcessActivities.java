@@ -50,8 +50,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The goals reuse a freed frame or slot at once, so that a stale reference to it has a visible effect.
  */
 final class ProcessActivities extends KernelGoals {
-    /** For {@link #faultIn}: the fault takes its default steps. */
-    private static final Goal NO_PREFERENCE = Goal.REACHED;
+    /** For {@link #faultIn}: a goal that never supplies a step, so the fault takes its default steps. */
+    private static final Goal NO_PREFERENCE = m -> null;
 
     /** The number of pages in the largest folio. */
     private final int folioPages;
@@ -65,7 +65,8 @@ final class ProcessActivities extends KernelGoals {
         super(bounds, /* allowed= */ op -> true);
         this.folioPages = 1 << bounds.order();
         this.rangePages = bounds.vas() / 2;
-        this.isShmem = bounds.offsets() > 0;
+        int shmemFilePages = bounds.offsets();
+        this.isShmem = shmemFilePages > 0;
     }
 
     /**
@@ -86,7 +87,7 @@ final class ProcessActivities extends KernelGoals {
             case GUP_WRITE -> goalOfOneStep(new GupWrite(mm, va, /* data= */ 1));
             case FORK -> fork(m, mm);
             case MOVE -> move(mm, start, va);
-            case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, va);
+            case PROTECT -> changeProtection(m.mm(mm).vmas().at(va), mm, start, va);
             case DISCARD -> discard(mm, va, offset);
             default -> Goal.REACHED;
         };
@@ -115,6 +116,7 @@ final class ProcessActivities extends KernelGoals {
     private Goal move(MmId mm, Va start, Va va) {
         Va otherHalf = Va.of(start.index() < rangePages ? rangePages : 0);
         Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
+        // "len" is the old length, and "size" is the new one.
         Op moveRange = new Mremap(mm, start, /* len= */ rangePages, /* size= */ rangePages, otherHalf);
         Op movePage = new Mremap(mm, va, /* len= */ 1, /* size= */ 1, samePageInOtherHalf);
         return wholeSystemCall(mm, moveRange, movePage);
@@ -140,14 +142,17 @@ final class ProcessActivities extends KernelGoals {
         return firstPossible(m, new LargeSwapIn.Map(mm));
     }
 
-    /**
-     * An mprotect of the range. A writable VMA with tags becomes read-only. Any other VMA becomes writable and gets
-     * tags. If tags were off before, the process then stores a tag, so that there is a tag to lose.
-     */
-    private Goal protect(Vma vma, MmId mm, Va start, Va va) {
-        Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
-        Goal protect = wholeSystemCall(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
-        return vma.mte() ? protect : protect.then(write(mm, va));
+    /** Enables tags on the range if the VMA has none. Otherwise switches the range between writable and read-only. */
+    private Goal changeProtection(Vma vma, MmId mm, Va start, Va va) {
+        if (!vma.mte()) {
+            // The write stores a tag, so that there is a tag to lose.
+            return mprotectRangeWithTags(mm, start, Prot.RW).then(write(mm, va));
+        }
+        return mprotectRangeWithTags(mm, start, vma.prot().writable() ? Prot.RO : Prot.RW);
+    }
+
+    private Goal mprotectRangeWithTags(MmId mm, Va start, Prot prot) {
+        return wholeSystemCall(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
     }
 
     /** The step that maps the range, in a process that has mapped nothing yet. */
@@ -180,15 +185,15 @@ final class ProcessActivities extends KernelGoals {
     Goal write(MmId mm, Va va) {
         // Stg is the instruction that stores the tag of one granule.
         Goal store = m ->
-                firstPossible(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
+                firstPossible(m, new Stg(mm, va, /* granule= */ 0, nextTag(m)), new Store(mm, va, /* data= */ 1));
         return faultIn(mm, va, /* write= */ true, NO_PREFERENCE).then(store.once());
     }
 
     /**
-     * One more than the highest tag in use, counting the first tag of each frame and slot. After the largest possible
-     * tag, the result wraps around to 1, which may be in use.
+     * One more than the highest tag in use, counting the first tag of each frame and slot. The result wraps around:
+     * with 16 tags, 14 is followed by 15, and 15 by 1, which may be in use.
      */
-    private static int unusedTag(Machine m) {
+    private static int nextTag(Machine m) {
         int highest = 0;
         for (Pfn pfn : m.bounds().pfns()) {
             highest = Math.max(highest, m.page(pfn).tags().get(0));
@@ -211,8 +216,9 @@ final class ProcessActivities extends KernelGoals {
             if (!m.alive(mm)) {
                 return null;
             }
-            if (m.mmapLocked(mm)) {
-                // A fault or system call is in progress. Take the preferred step, or else the call's default next step.
+            boolean isInFaultOrSystemCall = m.mmapLocked(mm);
+            if (isInFaultOrSystemCall) {
+                // Take the preferred step, or else the call's default next step.
                 Op chosen = preferred.next(m);
                 return chosen != null ? chosen : callStep(m, mm);
             }

@@ -39,8 +39,8 @@ record RaceSituation(
 
     /**
      * Whether the memory for tags is static (reserved for good) or dynamic. Dynamic tag storage may hold ordinary data
-     * while no tags need it. The kernel reserves it in blocks, which have two frames here. Each {@code DATA_WAS_IN}
-     * constant means dynamic storage, and says which frames of a block held data before the block was needed for tags.
+     * while no tags need it. The kernel reserves it in blocks, which have two frames here. The three dynamic
+     * constants differ in which of the two frames held data before.
      */
     enum TagStorage {
         STATIC,
@@ -119,9 +119,10 @@ record RaceSituation(
                 }
             }
         }
+        // Duplicates can stay in the list. A duplicate covers no pair beyond its original, so it is never chosen.
         situations.removeIf(situation -> !isSupported.test(situation.bounds()));
         return PairwiseSelection.chooseCovering(
-                situations, situation -> situation.testedPairs(/* valuesOfCaller= */ List.of()));
+                situations, situation -> situation.coverage().testedPairs(/* furtherValues= */ List.of()));
     }
 
     /**
@@ -176,75 +177,8 @@ record RaceSituation(
                 && tagging == Tagging.TAGGED;
     }
 
-    // ---- what a test of this situation covers
-
-    /**
-     * The pairs of values that a test of this situation covers. A pair is a list such as {@code [SHMEM, ASYNC]}.
-     *
-     * @param valuesOfCaller the values of the caller's own test parameters, which take part in the pairs too
-     */
-    List<List<Object>> testedPairs(List<Object> valuesOfCaller) {
-        List<Object> values = new ArrayList<>(valuesExceptObstacle());
-        values.addAll(valuesOfCaller);
-        if (hasObstacle()) {
-            return pairsWithObstacle(values);
-        }
-        values.addAll(namesOfSpecialCases());
-        return allPairsOf(values);
-    }
-
-    private List<Object> valuesExceptObstacle() {
-        return tagging.hasNeighbour()
-                ? List.of(memory, device, tagStorage, tagging, neighbourPlace)
-                : List.of(memory, device, tagStorage, tagging);
-    }
-
-    /**
-     * An obstacle makes activities give up before most other values matter, so only the pairs that contain the obstacle
-     * count. With both obstacles, only the pair of these two counts.
-     */
-    private List<List<Object>> pairsWithObstacle(List<Object> values) {
-        if (obstacle == Obstacle.PROT_NONE_AND_PIN) {
-            return List.of(List.of(Obstacle.PROT_NONE, Obstacle.PIN));
-        }
-        return values.stream().map(value -> List.of(value, obstacle)).toList();
-    }
-
-    /**
-     * Two special cases take code paths of their own, and so should be tested with every other value. To achieve that,
-     * the name of such a case is paired like one more value.
-     */
-    private List<String> namesOfSpecialCases() {
-        if (isPlain()) {
-            return List.of("plain on " + device);
-        }
-        if (tagging == Tagging.UNTAGGED && tagStorage != TagStorage.STATIC) {
-            return List.of("waits for tag storage once it gets tags");
-        }
-        return List.of();
-    }
-
-    private static List<List<Object>> allPairsOf(List<Object> values) {
-        List<List<Object>> pairs = new ArrayList<>();
-        for (int first = 0; first < values.size(); first++) {
-            for (Object second : values.subList(first + 1, values.size())) {
-                pairs.add(List.of(values.get(first), second));
-            }
-        }
-        return pairs;
-    }
-
-    /**
-     * The properties that decide which path the generic mm code takes, such as shmem or private memory. Empty if there
-     * is an obstacle, because the code then gives up early on every path.
-     */
-    List<Object> valuesThatSelectCodePaths() {
-        if (hasObstacle()) {
-            return List.of();
-        }
-        boolean hasDynamicTagStorage = tagStorage != TagStorage.STATIC;
-        // The labels keep the two booleans apart when the caller puts these values into a set.
-        return List.of(memory, device, "dynamic: " + hasDynamicTagStorage, "neighbour: " + tagging.hasNeighbour());
+    Coverage coverage() {
+        return new Coverage(this);
     }
 
     // ---- the machine
@@ -284,5 +218,84 @@ record RaceSituation(
                 /* blockPages= */ 2,
                 /* ratio= */ frames / tagPages);
         return bounds.withPages(frames + tagPages).withRegions(List.of(region));
+    }
+
+    /** Lists what a test of a situation covers, so that pairwise testing can choose the tests that add most. */
+    record Coverage(RaceSituation situation) {
+        /**
+         * The pairs of values that the test covers. A pair is a list such as {@code [SHMEM, ASYNC]}.
+         *
+         * @param furtherValues the test's parameters besides the situation, such as the activity that is interrupted
+         */
+        List<List<Object>> testedPairs(List<Object> furtherValues) {
+            Obstacle obstacle = situation.obstacle();
+            if (obstacle == Obstacle.PROT_NONE_AND_PIN) {
+                // Each obstacle is tested on its own too, so only their combination is new.
+                return List.of(List.of(Obstacle.PROT_NONE, Obstacle.PIN));
+            }
+            List<Object> values = valuesExceptObstacle();
+            values.addAll(furtherValues);
+            if (situation.hasObstacle()) {
+                // Activities give up before most other values matter, so only the pairs with the obstacle count.
+                return values.stream().map(value -> List.of(value, obstacle)).toList();
+            }
+            values.addAll(labelsOfSpecialCombinations());
+            return allPairsOf(values);
+        }
+
+        private List<Object> valuesExceptObstacle() {
+            List<Object> values = new ArrayList<>();
+            values.add(situation.memory());
+            values.add(situation.device());
+            values.add(situation.tagStorage());
+            values.add(situation.tagging());
+            if (situation.tagging().hasNeighbour()) {
+                values.add(situation.neighbourPlace());
+            }
+            return values;
+        }
+
+        /**
+         * Two combinations of values take code paths of their own, so each should be tested with every other value. An
+         * untagged folio with dynamic storage, for example, should be tested as shmem too. That is three values, which
+         * pairs do not guarantee. So the combination gets a label, and the label is paired like one more value.
+         */
+        private List<String> labelsOfSpecialCombinations() {
+            if (situation.isPlain()) {
+                return List.of("plain on " + situation.device());
+            }
+            if (situation.tagging() == Tagging.UNTAGGED && hasDynamicTagStorage()) {
+                return List.of("waits for tag storage once it gets tags");
+            }
+            return List.of();
+        }
+
+        private static List<List<Object>> allPairsOf(List<Object> values) {
+            List<List<Object>> pairs = new ArrayList<>();
+            for (int first = 0; first < values.size(); first++) {
+                for (Object second : values.subList(first + 1, values.size())) {
+                    pairs.add(List.of(values.get(first), second));
+                }
+            }
+            return pairs;
+        }
+
+        /**
+         * The properties that decide which path the generic mm code takes, such as shmem or private memory. Empty if
+         * there is an obstacle, because the code then gives up early on every path.
+         */
+        List<Object> valuesThatSelectCodePaths() {
+            if (situation.hasObstacle()) {
+                return List.of();
+            }
+            // These two are strings, because a bare "true" would not say which of the two properties it belongs to.
+            String storage = "dynamic: " + hasDynamicTagStorage();
+            String neighbour = "neighbour: " + situation.tagging().hasNeighbour();
+            return List.of(situation.memory(), situation.device(), storage, neighbour);
+        }
+
+        private boolean hasDynamicTagStorage() {
+            return situation.tagStorage() != TagStorage.STATIC;
+        }
     }
 }

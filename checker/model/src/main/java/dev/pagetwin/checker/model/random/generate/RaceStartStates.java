@@ -82,11 +82,13 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         Machine afterMmap = mmap.step(Machine.boot(bounds)).machine();
         Start start = new Start(afterMmap, List.of(mmap), /* history= */ List.of());
         if (tagging.hasNeighbour()) {
-            start = write(start, lastPageOfNeighbour(), tagging.neighbourHasTags());
+            start = populate(start, lastPageOfNeighbour(), tagging.neighbourHasTags());
         }
-        start = write(start, lastPageOfFolio(), tagging.hasTags());
+        start = populate(start, lastPageOfFolio(), tagging.hasTags());
         if (tagging.hasNeighbour() && situation.neighbourPlace() == NeighbourPlace.IN_SWAP) {
-            Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, /* pageFromEnd= */ pagesPerFolio());
+            // An activity counts pages back from the end of the range. The neighbour ends one folio before that end.
+            int neighbourFromEnd = pagesPerFolio();
+            Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, neighbourFromEnd);
             start = start.then(activities.goalOf(swapOutNeighbour, start.state()));
         }
         return start;
@@ -97,11 +99,12 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         return situation.tagging() == Tagging.TAGGED || situation.tagging() == Tagging.TAGGED_BESIDE_TAGGED;
     }
 
-    /** Writes to a page. A write stores a tag if the page has tags enabled, and data otherwise. */
-    private Start write(Start start, Va va, boolean needsTags) {
+    /** Faults a page in by a write. The write stores a tag if the page has tags enabled, and data otherwise. */
+    private Start populate(Start start, Va va, boolean needsTags) {
         ProcessActivities process = activities.processActivities();
         Start written = start.then(process.write(FIRST_MM, va));
         if (needsTags && !mmapEnablesTags()) {
+            // The first write could only store data. Write again, to store a tag.
             return written.then(process.enableTags(FIRST_MM, va)).then(process.write(FIRST_MM, va));
         }
         return written;
@@ -128,15 +131,18 @@ record RaceStartStates(RaceSituation situation, Bounds bounds, Activities activi
         Obstacle obstacle = situation.obstacle();
         ProcessActivities process = activities.processActivities();
         Va va = lastPageOfFolio();
-        Start pinned = start;
+        Start result = start;
         if (obstacle.hasPin()) {
-            pinned = start.then(process.pin(FIRST_MM, va));
-            boolean hasPinFailed = pinned.state().equals(start.state());
+            result = start.then(process.pin(FIRST_MM, va));
+            boolean hasPinFailed = result.state().equals(start.state());
             if (hasPinFailed) {
                 return null;
             }
         }
-        return obstacle.hasProtNone() ? pinned.then(process.forbidAccess(pinned.state(), FIRST_MM, va)) : pinned;
+        if (obstacle.hasProtNone()) {
+            result = result.then(process.forbidAccess(result.state(), FIRST_MM, va));
+        }
+        return result;
     }
 
     private int pagesPerFolio() {

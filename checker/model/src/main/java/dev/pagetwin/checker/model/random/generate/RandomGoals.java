@@ -43,17 +43,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Goal#REACHED} is the goal without steps, and so means "do nothing".
  */
 final class RandomGoals extends KernelGoals {
-    /** Saving a folio's tags for swap is assumed to make at most this many memory allocations for each page. */
-    private static final int ALLOCATIONS_PER_PAGE = 4;
-
-    /** The size of the machine, and which optional groups of operations, such as "split", the run may use. */
+    /** The size of the machine, and which optional kernel paths (groups of operations, such as "split") may run. */
     private final Preset preset;
 
     private final RandomNumbers random;
     private final RandomTagPatterns tagPatterns;
-
-    /** Whether the implementation may make more allocations than the specification when it saves tags for swap. */
-    private boolean implementationMayAllocateMore;
+    private final SaveFailures saveFailures = new SaveFailures();
 
     /** Creates goals that allocate frames and slots from a random position on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
@@ -115,8 +110,7 @@ final class RandomGoals extends KernelGoals {
             return perhapsTagOnePage(m, mm, va)
                     .then(split(m.head(page), m.folio(page).order()));
         }
-        boolean hasContpte = m.bounds().cont() > 1;
-        if (hasContpte && random.oneIn(3)) {
+        if (hasContpte(m.bounds()) && random.oneIn(3)) {
             int indexInFolio = page.index() - m.head(page).index();
             Va folioStart = Va.of(Math.max(0, va.index() - indexInFolio));
             return perhapsMakePtesCleanAndOld(mm, folioStart);
@@ -127,7 +121,12 @@ final class RandomGoals extends KernelGoals {
         if (!preset.swapsOut() || (preset.enablesPath("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
-        return swapOut(page, () -> failAllocationSometimes(m.bounds()));
+        return swapOut(page, () -> random.oneIn(4) ? SaveFailures.draw(m.bounds(), random) : Op.Alloc.OK);
+    }
+
+    private static boolean hasContpte(Bounds bounds) {
+        int ptesPerContpteBlock = bounds.cont();
+        return ptesPerContpteBlock > 1;
     }
 
     private static boolean hasTagsEnabled(Machine m, MmId mm, Va va) {
@@ -185,8 +184,7 @@ final class RandomGoals extends KernelGoals {
      * with contpte.
      */
     Goal perhapsMakePtesCleanAndOld(MmId mm, Va va) {
-        boolean hasContpte = preset.bounds().cont() > 1;
-        if (!hasContpte || !preset.enablesPath("batch") || random.nextBoolean()) {
+        if (!hasContpte(preset.bounds()) || !preset.enablesPath("batch") || random.nextBoolean()) {
             return Goal.REACHED;
         }
         Goal clean = goalOfOneStep(new Batch.Free(mm, va));
@@ -245,7 +243,7 @@ final class RandomGoals extends KernelGoals {
         int firstOrderTried = random.oneIn(3) ? random.nextInt(largestOrder + 1) : largestOrder;
         for (int order = firstOrderTried; order > 0; order--) {
             if (largeFault(m, mm, va, order) instanceof Large.Fault fault) {
-                return maybeWaitForTagStorage(m, fault);
+                return chooseWhoWaitsForTagStorage(m, fault);
             }
         }
         return super.anonymousFault(m, mm, va, write);
@@ -268,7 +266,7 @@ final class RandomGoals extends KernelGoals {
      * A new tagged folio needs its tag storage, which may still hold data that must be migrated away. Chooses at random
      * whether the allocation waits for that migration ({@code TaggedAlloc}), or the first access does.
      */
-    private @Nullable Op maybeWaitForTagStorage(Machine m, Large.Fault fault) {
+    private @Nullable Op chooseWhoWaitsForTagStorage(Machine m, Large.Fault fault) {
         Pfn page = fault.page();
         boolean hasDynamicTagStorage = m.hasDynamicTagStorage();
         if (page == null || !hasDynamicTagStorage || !preset.enablesPath("tagged-alloc") || random.nextBoolean()) {
@@ -307,60 +305,67 @@ final class RandomGoals extends KernelGoals {
     // ---- allocation failures while tags are saved for swap
 
     /**
-     * Swaps a folio out, and injects allocation failures into the <em>saves</em>, the steps that copy the folio's tags
-     * aside. A failed save leaves the folio in memory, and the goal tries again.
+     * Swaps a folio out, and injects {@link SaveFailures}. A failed save leaves the folio in memory, and the goal tries
+     * again.
      *
-     * @param failing is asked before each save which of the save's allocations are to fail
+     * @param failureOfNextSave supplies the allocations that are to fail, or {@code Op.Alloc.OK} for none
      */
-    Goal swapOut(Pfn page, Supplier<Op.Alloc> failing) {
+    Goal swapOut(Pfn page, Supplier<Op.Alloc> failureOfNextSave) {
         Goal withoutFailures = swapOut(page);
         return m -> {
             Op op = withoutFailures.next(m);
-            if (op instanceof SavesTags save && mayFail(save, m)) {
-                return injectIfComparable(save, failing.get(), m);
+            if (op instanceof SavesTags save && isFailurePossible(save, m)) {
+                return saveFailures.inject(save, failureOfNextSave.get(), m);
             }
             return op;
         };
     }
 
-    private boolean mayFail(SavesTags save, Machine m) {
-        return firstPossible(m, save.withTagalloc(Op.Alloc.FAILS)) != null;
+    private boolean isFailurePossible(SavesTags save, Machine m) {
+        Op failingSave = save.withTagalloc(Op.Alloc.FAILS);
+        return firstPossible(m, failingSave) != null;
     }
 
-    /**
-     * Returns the save with the injected failure, if the two models can still be compared afterwards. Otherwise returns
-     * the save without a failure.
-     *
-     * <p>For example, allocation 3 is to fail. The specification makes only one allocation, so its save succeeds. A
-     * correct implementation that makes three allocations would fail. The run would report that difference as a bug,
-     * unless {@link #implementationMayAllocateMore} is set.
-     */
-    private Op injectIfComparable(SavesTags save, Op.Alloc failing, Machine m) {
-        Op injected = save.withTagalloc(failing);
-        if (implementationMayAllocateMore) {
-            return injected;
-        }
-        boolean specificationFails = injected.step(m).result() instanceof Result.Failed;
-        return specificationFails ? injected : save.withTagalloc(Op.Alloc.OK);
-    }
-
-    private Op.Alloc failAllocationSometimes(Bounds bounds) {
-        return random.oneIn(4) ? randomAllocationFailure(bounds, random) : Op.Alloc.OK;
-    }
-
-    /**
-     * Draws which allocation of a save fails, and whether later ones fail too. If folios have only one page, the first
-     * to fail is among allocations 1 to 4.
-     */
-    static Op.Alloc randomAllocationFailure(Bounds bounds, RandomNumbers random) {
-        int folioPages = 1 << bounds.order();
-        int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE * folioPages);
-        return new Op.Alloc(/* nth= */ random.nextLogUniform(most), /* lasting= */ random.nextBoolean());
-    }
-
-    /** Sets {@link #implementationMayAllocateMore} from how strictly the run compares the models, and returns this. */
+    /** Injects only such failures as the run's way of comparing the two models can cope with. Returns this. */
     RandomGoals limitInjectedFailuresFor(Compare compare) {
-        implementationMayAllocateMore = compare.permitsDesignChoices();
+        saveFailures.specificationFollowsImplementation = compare.permitsDesignChoices();
         return this;
+    }
+
+    /**
+     * Makes memory allocations fail in a <em>save</em>, the step that copies a folio's tags aside for swap. An
+     * {@link Op.Alloc} says which of the save's allocations fail.
+     */
+    static final class SaveFailures {
+        /** A save is assumed to make at most this many allocations for each page. */
+        private static final int ALLOCATIONS_PER_PAGE = 4;
+
+        /** Whether the implementation decides if a save fails. If not, the two models must agree on that. */
+        private boolean specificationFollowsImplementation;
+
+        /**
+         * Draws which allocation fails, and whether later ones fail too. If folios have only one page, the first to
+         * fail is among allocations 1 to 4.
+         */
+        static Op.Alloc draw(Bounds bounds, RandomNumbers random) {
+            int folioPages = 1 << bounds.order();
+            int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE * folioPages);
+            return new Op.Alloc(/* nth= */ random.nextLogUniform(most), /* lasting= */ random.nextBoolean());
+        }
+
+        /**
+         * Returns the save with the failure, or without it if it could cause a false alarm.
+         *
+         * <p>Suppose that allocation 3 is to fail. The specification makes only one allocation, so its save succeeds. A
+         * correct implementation that makes three would fail. If the models must agree, that would look like a bug.
+         */
+        private Op inject(SavesTags save, Op.Alloc failure, Machine m) {
+            Op failingSave = save.withTagalloc(failure);
+            if (specificationFollowsImplementation) {
+                return failingSave;
+            }
+            boolean specificationFails = failingSave.step(m).result() instanceof Result.Failed;
+            return specificationFails ? failingSave : save.withTagalloc(Op.Alloc.OK);
+        }
     }
 }

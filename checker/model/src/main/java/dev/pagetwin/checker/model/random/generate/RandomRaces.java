@@ -32,10 +32,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record RandomRaces(RandomNumbers random) {
     /**
-     * A run with lock races draws a number n from this list, and one step in n then gets a lock race. The rates are
-     * high because some bugs need several lock races in a row.
+     * A run with lock races picks one of these. With 4, for example, one step in four gets a lock race on average. The
+     * rates are high because some bugs need several lock races in a row.
      */
-    private static final List<Integer> LOCK_RACE_ONE_IN = List.of(1, 2, 4);
+    private static final List<Integer> STEPS_PER_LOCK_RACE = List.of(1, 2, 4);
 
     /** One in so many PTE races is with a lockless reader, not with hardware. */
     private static final int READER_ONE_IN = 4;
@@ -57,15 +57,16 @@ record RandomRaces(RandomNumbers random) {
         // An implementation that finds a lock busy may put off freeing memory, and a leak could then go unnoticed. So
         // half of the runs have no lock races.
         boolean hasLockRaces = run.triesLocks() && random.nextBoolean();
-        // A run that compares only the results of steps gets no races.
+        // A run that compares only the results of steps gets no races. To test this before the draw above would change
+        // the run that a given seed produces.
         if (run.twin().comparison() == Compare.RESULTS) {
             return;
         }
         RandomRaces races = new RandomRaces(random);
         boolean hasContpte = run.machine().bounds().cont() > 1;
-        int lockRaceOneIn = hasLockRaces ? random.pick(LOCK_RACE_ONE_IN) : 0;
+        int stepsPerLockRace = hasLockRaces ? random.pick(STEPS_PER_LOCK_RACE) : 0;
         run.withRaces((op, before) -> {
-            Op step = hasLockRaces ? races.maybeAddLockRace(op, lockRaceOneIn) : op;
+            Op step = hasLockRaces ? races.maybeAddLockRace(op, stepsPerLockRace) : op;
             return hasContpte ? races.maybeAddPteRace(step, before) : step;
         });
     }
@@ -108,6 +109,7 @@ record RandomRaces(RandomNumbers random) {
             // After a race, the whole states of the two models are compared. That is slow here, so races are rare.
             return random.oneIn(ModelSize.stepsPerComparison(bounds));
         }
+        // Two steps in three get a race.
         return !random.oneIn(3);
     }
 
@@ -162,13 +164,14 @@ record RandomRaces(RandomNumbers random) {
     private PteRace raceWithLocklessReader(MmId mm, Va va, int ptesPerBlock) {
         // Allow for about two accesses to each PTE of the block.
         int accessesOfBlock = 2 * ptesPerBlock;
-        if (random.oneIn(3)) {
+        boolean readerInterruptsStep = random.oneIn(3);
+        if (readerInterruptsStep) {
             // The reader does all its work just before the step's nth write to the block.
-            int nthWrite = 1 + random.nextInt(accessesOfBlock + 1);
-            return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ true, nthWrite);
+            int nthWriteOfStep = 1 + random.nextInt(accessesOfBlock + 1);
+            return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ true, nthWriteOfStep);
         }
-        // The whole step happens just before the reader's nth read of a PTE.
-        int nthRead = 1 + random.nextLogUniform(accessesOfBlock);
-        return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ false, nthRead);
+        // The step interrupts the reader. For GUP, "before a read" counts the reads of the reader, not of the step.
+        int nthReadOfReader = 1 + random.nextLogUniform(accessesOfBlock);
+        return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ false, nthReadOfReader);
     }
 }

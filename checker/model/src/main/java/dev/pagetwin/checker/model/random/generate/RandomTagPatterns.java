@@ -20,7 +20,8 @@ import java.util.function.Predicate;
  *
  * <p>A <em>granule</em> is the part of a page that has one tag, and the step {@code Stg} stores the tag of one granule.
  * A pattern is returned as a {@link Goal}, which yields its steps one by one. {@link Goal#REACHED} has no steps, and
- * {@code a.then(b)} follows two goals in turn.
+ * {@code a.then(b)} follows two goals in turn. The superclass supplies {@code goalOfOneStep(x, y)}, which takes the
+ * step x if that is possible, and else y.
  */
 final class RandomTagPatterns extends KernelGoals {
     /** The largest number of tagged granules in a striped page: see {@link #stripes}. */
@@ -70,11 +71,19 @@ final class RandomTagPatterns extends KernelGoals {
     /** The number of objects in the {@link StoredPattern#COMMON_HEAP} of this run. */
     private final int objectsOfCommonHeap;
 
+    /** The first of the granules that {@link #tagFixedGranules} tags in this run. */
+    private final int firstFixedGranule;
+
     RandomTagPatterns(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
         super(preset.bounds(), allowed);
         this.preset = preset;
         this.random = random;
-        this.objectsOfCommonHeap = 1 + random.nextInt(preset.bounds().granules());
+        int granules = preset.bounds().granules();
+        // One random number makes both choices that hold for the whole run.
+        int drawn = 1 + random.nextInt(granules);
+        int groups = Math.max(1, granules / FIXED_GRANULE_COUNT);
+        this.objectsOfCommonHeap = drawn;
+        this.firstFixedGranule = (drawn % groups) * FIXED_GRANULE_COUNT;
     }
 
     /**
@@ -94,7 +103,8 @@ final class RandomTagPatterns extends KernelGoals {
             return tagFixedGranules(mm, va, highestTag);
         }
         Op single = new Stg(mm, va, firstLastOrRandomIndex(granules), tag);
-        // The last two arguments of TagHeap are the number of objects, and the highest tag that an object may get.
+        // The last two arguments of TagHeap are the number of objects, and a limit for their tags. Two of the heaps
+        // take the random tag as that limit, so they may have only a few different tags.
         Op preferred = switch (WEIGHTED_PATTERNS.get(random.nextInt(WEIGHTED_PATTERNS.size()))) {
             case ONE_GRANULE -> single;
             case WHOLE_PAGE -> new TagRange(mm, va, TagSpan.ALL, tag);
@@ -134,12 +144,8 @@ final class RandomTagPatterns extends KernelGoals {
      * defeats weak checksums and partial comparisons.
      */
     private Goal tagFixedGranules(MmId mm, Va va, int highestTag) {
-        int groups = preset.bounds().granules() / FIXED_GRANULE_COUNT;
-        // The group must be random, but the same for the whole run. objectsOfCommonHeap happens to be such a number.
-        int group = objectsOfCommonHeap % groups;
-        int first = group * FIXED_GRANULE_COUNT;
         Goal stores = Goal.REACHED;
-        for (int granule = first; granule < first + FIXED_GRANULE_COUNT; granule++) {
+        for (int granule = firstFixedGranule; granule < firstFixedGranule + FIXED_GRANULE_COUNT; granule++) {
             int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
             // A new page has tag 0 everywhere, so that tag needs no store.
             if (tag != 0) {

@@ -47,7 +47,8 @@ public final class ShortRun {
 
     /** Takes random steps from boot. */
     public void takeStepsFromBoot() {
-        randomSteps.takeSteps(run, randomSteps.length(), testsRejections);
+        int stepCount = randomSteps.length();
+        randomSteps.takeSteps(run, stepCount, testsRejections);
     }
 
     /**
@@ -98,20 +99,20 @@ public final class ShortRun {
      * Takes the original's steps, and skips any that the specification rejects.
      *
      * <p>The original may have been shrunk until it has hardly any tags, and a bug would then have no tags to lose. So
-     * this method stores random tags after most faults and after most tag stores ({@code Stg}).
+     * this method stores random tags after two in three faults and tag stores ({@code Stg}).
      */
     private void takeOriginalSteps(List<Op> steps) {
-        for (Op op : steps) {
+        for (Op original : steps) {
             // A Raced step includes a race with another CPU. Half of the time, take the step without the race.
-            Op step = op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op;
+            Op step = original instanceof Raced raced && random.nextBoolean() ? raced.alone() : original;
             boolean hasSucceeded = run.takeIfEnabled(step);
             if (hasSucceeded && !random.oneIn(3)) {
-                storeRandomTagsAfter(op);
+                storeRandomTagsAfter(original);
             }
         }
     }
 
-    /** Does nothing unless the step was a tag store or a fault. */
+    /** Does nothing unless the original step is a tag store or a fault, and has no race. */
     private void storeRandomTagsAfter(Op op) {
         if (op instanceof Stg stg) {
             run.takeStepsOf(goals.storeTagsAndData(stg.mm(), stg.va()));

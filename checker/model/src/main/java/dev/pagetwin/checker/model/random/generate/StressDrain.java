@@ -29,7 +29,7 @@ final class StressDrain {
     /** Roughly the most resident pages of one process that a drain migrates. */
     private static final int MIGRATIONS_PER_DRAIN = 32;
 
-    /** What {@link #drainSwap} does to the pages in swap. */
+    /** What a drain does to pages in swap. For pages in memory, see {@link #drain}. */
     private enum Mode {
         /** The pages are zapped where they are. */
         DISCARD,
@@ -64,15 +64,16 @@ final class StressDrain {
         this.cleanup = cleanup;
     }
 
-    /** Drains the pages of every process, and then ends any swapoff. */
+    /** Drains the pages of every process. */
     void drain(boolean isLastRound) {
         Mode mode = random.pick(List.of(Mode.values()));
         SwapDeviceId swapoffDevice = random.pick(bounds.deviceIds());
         if (size.fillsSwap()) {
             drainSwap(mode, swapoffDevice);
         } else {
-            // Resident pages are replaced by migration.
-            drainMemory(/* migratesSome= */ mode == Mode.REWRITE, isLastRound);
+            // The pages are in memory, and most are simply discarded. To "rewrite" such a page means to migrate it.
+            boolean migratesSome = mode == Mode.REWRITE;
+            drainMemory(migratesSome, isLastRound);
         }
     }
 
@@ -80,15 +81,10 @@ final class StressDrain {
 
     /** Drains swap page by page. */
     private void drainSwap(Mode mode, SwapDeviceId swapoffDevice) {
-        boolean drainsEverything = switch (mode) {
-            // Discarding all of swap would leave no saved tags to read back and check.
-            case DISCARD -> false;
-            case READ, REWRITE -> random.oneIn(3);
-            case SWAPOFF -> {
-                boolean hasBegunSwapoff = cleanup.tryWholeCall(new Swapoff(swapoffDevice));
-                yield hasBegunSwapoff || random.oneIn(3);
-            }
-        };
+        boolean hasBegunSwapoff = mode == Mode.SWAPOFF && cleanup.tryWholeCall(new Swapoff(swapoffDevice));
+        // Discarding all of swap would leave no saved tags to read back and check.
+        boolean mayDrainEverything = mode != Mode.DISCARD;
+        boolean drainsEverything = hasBegunSwapoff || (mayDrainEverything && random.oneIn(3));
         for (Va va : addressesToDrain(/* pagesPerUnit= */ 1, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
@@ -131,14 +127,15 @@ final class StressDrain {
         // The last round drains everything, to test freeing memory piece by piece. Otherwise the end of the run would
         // free it all in a single call.
         boolean drainsEverything = isLastRound || random.oneIn(3);
-        int migratesOneIn = 1 + size.pages() / MIGRATIONS_PER_DRAIN;
+        // With 100 pages, for example, one page in four is migrated.
+        int pagesPerMigration = 1 + size.pages() / MIGRATIONS_PER_DRAIN;
         for (Va va : addressesToDrain(blockPages, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
                     return;
                 }
                 Pfn page = run.machine().mm(mm).page(va);
-                if (migratesSome && page != null && random.oneIn(migratesOneIn)) {
+                if (migratesSome && page != null && random.oneIn(pagesPerMigration)) {
                     run.takeStepsOf(goals.migrate(page));
                     cleanup.finishCalls();
                 } else if (hasAnyPte(mm, va, blockPages)) {
