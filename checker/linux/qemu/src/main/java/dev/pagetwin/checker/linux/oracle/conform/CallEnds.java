@@ -85,7 +85,9 @@ final class CallEnds {
         // Go on from a visited point only if this path shows that an arrow is not sure after all.
         SureArrows onEarlierPaths = arrowsByVisitedPoint.get(point);
         if (onEarlierPaths == null || !onThisPath.containsAll(onEarlierPaths)) {
-            followMoves(point, arrowsByVisitedPoint.merge(point, onThisPath, SureArrows::commonWith));
+            SureArrows onAllPaths = onEarlierPaths == null ? onThisPath : onEarlierPaths.commonWith(onThisPath);
+            arrowsByVisitedPoint.put(point, onAllPaths);
+            followMoves(point, onAllPaths);
         }
     }
 
