@@ -22,17 +22,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The specification and an implementation in lockstep. Both boot the same machine and then take the same steps.
  *
- * <p>After each step the {@code StepChecker} compares the results and the states of the two sides. It also checks the
- * invariants, the monitors (rules about PTE writes, TLB flushes and other hardware events) and the implementation's
- * internal consistency. The first failure, called a {@link Divergence}, ends the run.
+ * <p>After each step, the twin compares the results and the states of the two sides, and checks the specification's
+ * rules. The first failure, called a {@link Divergence}, ends the run.
  *
- * <p>The <em>design</em> is the part of the implementation that manages memory tags, and may be a user's code. With
- * pagetwin's default design, the implementation is called the <em>reference</em>. Another design may legally differ
- * from the reference, for example in when it restores tags. The specification then <em>adopts</em> the design's choice:
- * the next step starts from the design's state.
- *
- * <p>A step is an {@link Op}. It may be wrapped in a {@code Raced}, which adds a <em>race</em>: an action of another
- * CPU in the middle of the step.
+ * <p>The part of the implementation that manages memory tags is a {@link Design}, which may be a user's code. A design
+ * has some freedom: for example, it may restore a page's tags earlier than the specification does. That is no failure.
+ * The specification copies the restored tags into its own state, and both sides go on from there.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
@@ -45,16 +40,16 @@ public final class Twin {
     /** Is told about each step, to measure coverage. */
     private final RunObserver observer;
 
-    /** Checks the invariants and the monitors. */
-    private final Oracle oracle = new Oracle();
+    /** Evaluates the specification's rules. Both checkers share it. */
+    private final Oracle ruleOracle = new Oracle();
 
     private final Implementation impl;
 
     /** Runs a step with every check. */
-    private final StepChecker checker;
+    private final StepChecker fullChecker;
 
     /** Runs a step with fewer checks, for long runs. */
-    private final RunShortcuts shortcuts;
+    private final RunShortcuts quickChecker;
 
     /** The specification's current state. */
     private Machine machine;
@@ -63,16 +58,13 @@ public final class Twin {
     private final List<Result> results = new ArrayList<>();
     private @Nullable Divergence divergence;
 
-    /**
-     * Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach
-     * alone.
-     */
-    private boolean hasAdoptedDesignChoice;
+    /** Whether the specification has ever copied a legal difference from the design into its own state. */
+    private boolean hasCopiedFromDesign;
 
     /**
      * Boots the specification and the implementation.
      *
-     * @throws UnshrunkFailure if the reference implementation crashes
+     * @throws UnshrunkFailure if pagetwin's own implementation crashes
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
@@ -96,37 +88,35 @@ public final class Twin {
         this.observer = observer;
         this.machine = Machine.boot(bounds);
         this.impl = impl;
-        this.checker = new StepChecker(impl, compare, oracle);
-        this.shortcuts = new RunShortcuts(impl, compare, oracle, checker);
+        this.fullChecker = new StepChecker(impl, compare, ruleOracle);
+        this.quickChecker = new RunShortcuts(impl, compare, ruleOracle, fullChecker);
     }
 
     /**
-     * Boots a design. A hang, or a crash in the reference implementation, becomes an {@link UnshrunkFailure}: a failure
-     * that is reported as it is, without a search for a shorter example.
+     * Boots a design. A hang, or a crash in pagetwin's own implementation, becomes an {@link UnshrunkFailure}, because
+     * there are no steps to shrink. Other exceptions are left to the caller.
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
-        // Tell the watchdog what to throw if the boot never returns. "loop" is the method in which the boot is stuck.
-        Watchdog.beginStep(loop -> {
-            throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.errorForHangIn(loop));
-        });
+        Watchdog.WatchedStep reportHang = stuckFrame -> {
+            throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.errorForHangIn(stuckFrame));
+        };
+        Watchdog.beginStep(reportHang);
         try {
             return new Implementation(design.boot(bounds), bounds);
         } catch (RuntimeException | LinkageError | AssertionError | StackOverflowError e) {
-            // Only a crash in pagetwin's own implementation is wrapped. The caller handles the other exceptions.
-            if (isRefusal(e) || !ThrowSites.isThrownByImplementation(e)) {
-                throw e;
+            if (isCrashOfOwnImplementation(e)) {
+                throw UnshrunkFailure.atBoot(design, bounds, compare, CaughtExceptions.findRealFailure(e));
             }
-            throw UnshrunkFailure.atBoot(design, bounds, compare, CaughtExceptions.findRealFailure(e));
+            throw e;
         }
     }
 
-    /**
-     * Whether the implementation has refused to boot a machine that it cannot model. It does so by throwing an
-     * {@code IllegalArgumentException} from its own code. The same exception from a library is a crash.
-     */
-    private static boolean isRefusal(Throwable e) {
+    private static boolean isCrashOfOwnImplementation(Throwable e) {
+        // The implementation throws IllegalArgumentException on purpose, for a machine that it cannot model.
         StackTraceElement[] frames = e.getStackTrace();
-        return e instanceof IllegalArgumentException && frames.length > 0 && CodeOrigin.isInImplementation(frames[0]);
+        boolean isDeliberate =
+                e instanceof IllegalArgumentException && frames.length > 0 && CodeOrigin.isInImplementation(frames[0]);
+        return !isDeliberate && ThrowSites.isThrownByImplementation(e);
     }
 
     @Nullable
@@ -185,13 +175,13 @@ public final class Twin {
     }
 
     /**
-     * Tells the observer how well the run has exercised the invariants and monitors. Call once, at the end of a run.
+     * Tells the observer how often each rule of the specification has applied. Call once, at the end of a run.
      *
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
     public void reportCoverage() {
-        oracle.reportCoverage(observer);
+        ruleOracle.reportCoverage(observer);
     }
 
     /**
@@ -202,59 +192,68 @@ public final class Twin {
      * @throws Unsupported if the check that every call can finish has too many states to search
      */
     public @Nullable Divergence step(Op op) {
-        Op taken = beginStep(op);
-        finishStep(taken, checker.step(taken, machine, ops.size()));
-        reportConditionsUnlessFailed();
+        Op toRun = recordStep(op);
+        JudgedStep verdict = fullChecker.step(toRun, machine, stepNumber());
+        finishStep(toRun, verdict);
+        reportDesignCoverage();
         return divergence;
     }
 
     /**
-     * Like {@link #step}, but skips the state invariants if both sides end in the same state, where they would only
-     * test the specification. Once the specification has adopted a choice, its state depends on the design, and so
-     * every check runs again.
+     * Like {@link #step}, but skips the state invariants if both sides end in the same state. The specification has
+     * reached that state without the design's help, so the invariants cannot show a bug of the design.
      */
     @Nullable
     Divergence stepSkippingInvariants(Op op) {
-        if (hasAdoptedDesignChoice) {
+        if (hasCopiedFromDesign) {
+            // The specification may have copied a bug too, so agreement no longer proves anything.
             return step(op);
         }
-        Op taken = beginStep(op);
-        finishStep(taken, shortcuts.stepSkippingInvariants(taken, machine, ops.size()));
-        reportConditionsUnlessFailed();
+        Op toRun = recordStep(op);
+        JudgedStep verdict = quickChecker.stepSkippingInvariants(toRun, machine, stepNumber());
+        finishStep(toRun, verdict);
+        reportDesignCoverage();
         return divergence;
     }
 
-    /**
-     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepWithoutStateComparison}.
-     * Two kinds of step need the comparison, because only the state shows their effects: a bulk call (a whole system
-     * call over many pages), and a step that races with a memory access. They run with {@link #stepSkippingInvariants}
-     * instead.
-     */
+    /** Like {@link #step}, but compares the whole states only if nothing else would show the step's effect. */
     @Nullable
     Divergence stepWithoutStateComparison(Op op) {
-        boolean racesWithAccess = Raced.accessDuring(op) != null;
-        if (racesWithAccess || Raced.withoutRace(op) instanceof Bulk) {
+        if (showsEffectOnlyInState(op)) {
             return stepSkippingInvariants(op);
         }
-        Op taken = beginStep(op);
-        finishStep(taken, shortcuts.stepWithoutStateComparison(taken, machine, ops.size()));
+        Op toRun = recordStep(op);
+        JudgedStep verdict = quickChecker.stepWithoutStateComparison(toRun, machine, stepNumber());
+        finishStep(toRun, verdict);
         return divergence;
     }
 
-    /** Judges the current state with every check. A divergence gets the number of the last step. */
+    /** True for a step during which another CPU accesses memory, and for a whole system call over many pages. */
+    private static boolean showsEffectOnlyInState(Op op) {
+        return Raced.accessDuring(op) != null || Raced.withoutRace(op) instanceof Bulk;
+    }
+
+    /** Runs every check on the current state, without taking a step. A failure is blamed on the last step. */
     @Nullable
     Divergence checkState() {
-        moveToState(checker.judgeState(machine, ops.size()));
-        reportConditionsUnlessFailed();
+        JudgedStep verdict = fullChecker.judgeState(machine, stepNumber());
+        applyVerdict(verdict);
+        reportDesignCoverage();
         return divergence;
+    }
+
+    /** The number of the step that was recorded last, from 1. */
+    private int stepNumber() {
+        return ops.size();
     }
 
     /**
-     * Records the next step, and returns the operation to run. Normally that is {@code op} itself. If {@code op} has a
-     * race with another CPU that cannot happen now, the operation runs without the race. This occurs when replaying
-     * steps that were recorded with another design.
+     * Records the next step, and returns the operation to run, which normally is {@code op} itself.
+     *
+     * <p>A {@link Raced} step includes something that another CPU does meanwhile. If the step was recorded with another
+     * design, that race may be impossible now. The step then runs without it.
      */
-    private Op beginStep(Op op) {
+    private Op recordStep(Op op) {
         if (divergence != null) {
             throw new IllegalStateException("the run is over");
         }
@@ -263,7 +262,8 @@ public final class Twin {
     }
 
     private boolean canRaceNow(Raced raced) {
-        if (raced.alone() instanceof Bulk) {
+        Op withoutRace = raced.alone();
+        if (withoutRace instanceof Bulk) {
             return false;
         }
         if (compare == Compare.RESULTS) {
@@ -277,31 +277,31 @@ public final class Twin {
         return op.guard(machine) == null;
     }
 
-    /** Records the result of a judged step, tells the observer, and moves to the state after the step. */
-    private void finishStep(Op op, JudgedStep judged) {
-        Result result = judged.outcome().result();
+    /** Records the step's result, tells the observer, and moves to the state after the step. */
+    private void finishStep(Op op, JudgedStep verdict) {
+        Result result = verdict.outcome().result();
         results.add(result);
         observer.onStep(machine, op, result);
-        if (judged.differsFromReference()) {
+        if (verdict.differsFromReference()) {
             observer.onDesignChoice(op);
         }
-        moveToState(judged);
+        applyVerdict(verdict);
     }
 
-    /** Makes the state after a judged step the current state, and records the step's failure if it has one. */
-    private void moveToState(JudgedStep judged) {
-        machine = judged.outcome().machine();
-        hasAdoptedDesignChoice |= judged.differsFromReference();
-        divergence = judged.divergence();
-        // Some monitors do not fail a step, but ask that a person reviews it. Pass their names on.
-        oracle.reportReviews(observer);
+    /** Takes over the new state, and the failure if there is one. */
+    private void applyVerdict(JudgedStep verdict) {
+        machine = verdict.outcome().machine();
+        hasCopiedFromDesign |= verdict.differsFromReference();
+        divergence = verdict.divergence();
+        // Some rules do not fail a step, but ask that a person reviews it. Pass their names on.
+        ruleOracle.reportReviews(observer);
     }
 
     /**
      * A design's author can name conditions that the tests should reach at least once. Tells the observer whether each
-     * condition holds now.
+     * condition holds now. The state after a failure does not count.
      */
-    private void reportConditionsUnlessFailed() {
+    private void reportDesignCoverage() {
         if (divergence == null) {
             impl.ownProperties().conditionsReached(machine).forEach(observer::onConditionChecked);
         }

@@ -36,7 +36,7 @@ public final class UnshrunkFailure extends RuntimeException {
         this.design = design;
         this.bounds = bounds;
         this.compare = compare;
-        this.run = new Run(List.copyOf(ops), specifiedResults(bounds, ops), divergence);
+        this.run = new Run(List.copyOf(ops), runOnSpecification(bounds, ops), divergence);
     }
 
     /**
@@ -53,12 +53,12 @@ public final class UnshrunkFailure extends RuntimeException {
     /**
      * An endless loop in the last of the steps.
      *
-     * @param loop the method that does not return
+     * @param stuckFrame the stack frame of the method that does not return
      */
     static UnshrunkFailure endless(
-            Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
+            Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement stuckFrame) {
         Divergence divergence =
-                Divergence.ofException(ops.size(), Watchdog.errorForHangIn(loop), /* broken= */ List.of());
+                Divergence.ofException(ops.size(), Watchdog.errorForHangIn(stuckFrame), /* broken= */ List.of());
         String reason = "The step was given up after " + Watchdog.MAX_SECONDS + " seconds of CPU time.";
         UnshrunkFailure failure = new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
         failure.isEndless = true;
@@ -73,7 +73,7 @@ public final class UnshrunkFailure extends RuntimeException {
     }
 
     /** Runs the steps on the specification alone, and returns the result of each. */
-    private static List<Result> specifiedResults(Bounds bounds, List<Op> ops) {
+    private static List<Result> runOnSpecification(Bounds bounds, List<Op> ops) {
         List<Result> results = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
         for (Op op : ops) {

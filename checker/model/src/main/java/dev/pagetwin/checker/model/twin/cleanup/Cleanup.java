@@ -36,8 +36,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * cleanup obeys that, and may stay incomplete.
  */
 public final class Cleanup {
+    private static final Predicate<Pfn> ALL_BLOCKS = firstFrame -> true;
+    private static final Predicate<Op> NEVER_STOP = op -> false;
+
     private final LiveRun run;
     private final CallsToCompletion calls;
+    private final PageDiscarder discarder;
     private final PageReadBack pageReadBack;
     private final TagStorageReuse tagStorageReuse;
 
@@ -45,23 +49,23 @@ public final class Cleanup {
     public Cleanup(LiveRun run, KernelGoals goals) {
         this.run = run;
         this.calls = new CallsToCompletion(run, goals);
-        this.pageReadBack = new PageReadBack(run, goals, calls);
-        this.tagStorageReuse = new TagStorageReuse(run, goals, calls);
+        this.discarder = new PageDiscarder(run, goals, calls);
+        this.pageReadBack = new PageReadBack(run, goals, calls, discarder);
+        this.tagStorageReuse = new TagStorageReuse(run, goals, calls, discarder);
+    }
+
+    /** A cleanup that makes no random choice, so that the same steps always get the same verdict. */
+    public static Cleanup of(LiveRun run) {
+        return new Cleanup(run, new KernelGoals(run.machine().bounds(), run::allows));
     }
 
     /**
-     * Appends the cleanup to a run whose steps were fixed in advance, for example in a file. This cleanup makes no
-     * random choice, so the same steps always get the same verdict.
+     * A shorthand for the usual case: appends the whole cleanup to a run, without random choices.
      *
      * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
     public static void appendTo(LiveRun run) {
         of(run).appendReadBackAndTeardown();
-    }
-
-    /** The cleanup that makes no random choice. */
-    public static Cleanup of(LiveRun run) {
-        return new Cleanup(run, new KernelGoals(run.machine().bounds(), run::allows));
     }
 
     /**
@@ -73,35 +77,46 @@ public final class Cleanup {
      */
     public void appendReadBackAndTeardown() {
         run.checkState();
-        appendWithSurvivor(/* survivor= */ null);
+        finishCallsOrThrow();
+        List<Offset> unreadShmem = pageReadBack.readMappedPages();
+        readShmemAndFreeEverything(unreadShmem);
     }
 
     /**
-     * Like {@link #appendReadBackAndTeardown}, but without the first comparison, and keeps a given process alive. For a run that goes on
-     * after the cleanup.
+     * Cleans up in the middle of a run. One process stays alive, so that the run can go on.
      *
-     * @param survivor the process that is to stay alive, or null if any process may be the last to remain
+     * @param survivor the process that is to stay alive, or null if any process will do
      * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
     public void appendWithSurvivor(@Nullable MmId survivor) {
-        calls.finishAll();
-        boolean hasCallInProgress = run.machine().mms().any(mm -> mm.call() != null);
-        calls.requireDone(!hasCallInProgress, "finish its calls");
-
+        finishCallsOrThrow();
         List<Offset> unreadShmem = pageReadBack.readMappedPages();
         if (survivor != null) {
             exitAllExcept(survivor);
         }
-        // Unmap everything. Stop before the first Punch, which would free a shmem page that may still be unread.
-        tearDownUntil(op -> op instanceof Punch);
+        readShmemAndFreeEverything(unreadShmem);
+    }
+
+    private void finishCallsOrThrow() {
+        calls.finishAll();
+        boolean hasCallInProgress = run.machine().mms().any(mm -> mm.call() != null);
+        UnfinishedCleanup.requireDone(run, !hasCallInProgress, "finish its calls");
+    }
+
+    private void readShmemAndFreeEverything(List<Offset> unreadShmem) {
+        tearDownUntil(Cleanup::freesShmemPage);
         pageReadBack.readUnmappedShmemPages(unreadShmem);
 
         tearDown();
         endSwapoff();
-        reuseTagStorage(block -> true);
-        // A long run compares the states only at intervals. Make sure that the final state is compared.
+        reuseTagStorage(ALL_BLOCKS);
+        // A long run compares the two sides' states only now and then. The final state must not be left out.
         run.checkStateIfSkipped();
-        calls.requireDone(leftOver(run.machine()).isEmpty(), "free everything");
+        UnfinishedCleanup.requireDone(run, leftOver(run.machine()).isEmpty(), "free everything");
+    }
+
+    private static boolean freesShmemPage(Op op) {
+        return op instanceof Punch;
     }
 
     private void exitAllExcept(MmId survivor) {
@@ -114,7 +129,7 @@ public final class Cleanup {
 
     /** Frees all memory. Only the last process remains, without VMAs. */
     public void tearDown() {
-        tearDownUntil(op -> false);
+        tearDownUntil(NEVER_STOP);
     }
 
     /**
@@ -125,8 +140,11 @@ public final class Cleanup {
         // Teardown.next() proposes the next call that frees something, such as an unpin, an exit or an munmap.
         Op op = Teardown.next(run.machine());
         while (op != null && !stopsBefore.test(op)) {
-            // If the specification or the user rules out the wider munmap, fall back to the proposed step.
-            boolean began = calls.runToEnd(widenMunmap(op)) || calls.runToEnd(op);
+            // If the widened call cannot begin, fall back to the call as it was proposed.
+            boolean began = calls.runToEnd(widenMunmap(op));
+            if (!began) {
+                began = calls.runToEnd(op);
+            }
             if (!began) {
                 return;
             }
@@ -172,7 +190,7 @@ public final class Cleanup {
 
     /** Names the calls, pages and slots that a cleanup would still have to finish or free. */
     public static List<String> leftOver(Machine m) {
-        return CallsToCompletion.listLeftOver(m);
+        return UnfinishedCleanup.listLeftOver(m);
     }
 
     // ---- smaller parts of the cleanup, which long random tests also use in the middle of a run
@@ -194,11 +212,11 @@ public final class Cleanup {
 
     /** Frees the pages and swap entries of an anonymous range, or only the first page of a shmem range. */
     public void discard(MmId mm, Va va, int pages) {
-        calls.discard(mm, va, pages);
+        discarder.discard(mm, va, pages);
     }
 
     /** Frees the pages that are in memory, to make room for those in swap. */
     public void discardResidentPages() {
-        calls.discardResidentPages();
+        discarder.discardResidentPages();
     }
 }

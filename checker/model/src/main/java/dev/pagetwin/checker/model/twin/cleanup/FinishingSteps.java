@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.twin.cleanup;
 
 import static dev.pagetwin.checker.model.twin.cleanup.StepChooser.ORDER_0;
-import static dev.pagetwin.spec.op.Op.Alloc.OK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -37,13 +36,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>An expression such as {@code new Batch.Zap(mm)} only describes a candidate step, and runs nothing. The {@link
  * StepChooser} returns the first candidate that is possible in the specification's state {@code m}, or null. For a step
  * that needs a new page, it also picks a free frame.
- *
- * <p>In the arguments of a step, {@code OK} lets an allocation succeed, and {@code busy = false} means that no other
- * task holds a transient reference to the page.
  */
 final class FinishingSteps {
-    /** Caches {@link #choicelessCallSteps} for each process. */
-    private static final Map<MmId, Op[]> CHOICELESS_CALL_STEPS = new ConcurrentHashMap<>();
+    /** Caches {@link #listSimpleCallSteps} for each process. */
+    private static final Map<MmId, Op[]> SIMPLE_CALL_STEPS = new ConcurrentHashMap<>();
 
     private FinishingSteps() {}
 
@@ -65,51 +61,57 @@ final class FinishingSteps {
         return null;
     }
 
-    /**
-     * The next step of a process's call, or null. Tries in turn: a step for a batch of PTEs, a step that needs no
-     * choice of a frame or slot, a step that needs a new page, and finally a step that gives the call up.
-     */
+    /** The next step of a process's call, or null. The call is given up only if nothing else is possible. */
     static @Nullable Op ofCall(StepChooser chooser, Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
             return null;
         }
-        Op op = null;
-        if (chooser.batchesPtes()) {
-            op = chooser.firstPossible(
-                    m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
+        Op batchStep = chooser.batchesPtes() ? findBatchStep(chooser, m, mm) : null;
+        if (batchStep != null) {
+            return batchStep;
         }
-        if (op == null) {
-            op = chooser.firstPossible(
-                    m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::choicelessCallSteps));
+        Op simpleStep =
+                chooser.firstPossible(m, SIMPLE_CALL_STEPS.computeIfAbsent(mm, FinishingSteps::listSimpleCallSteps));
+        if (simpleStep != null) {
+            return simpleStep;
         }
-        if (op == null && chooser.bypassesSwapCache()) {
-            // Read the swapped-out page without adding it to the swap cache. If that is impossible, use the cache.
-            op = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+        Op allocatingStep = findStepWithNewPage(chooser, m, mm);
+        return allocatingStep != null ? allocatingStep : chooser.firstPossible(m, waysToGiveUp(mm));
+    }
+
+    /** A step that handles several PTEs at once, or null. */
+    private static @Nullable Op findBatchStep(StepChooser chooser, Machine m, MmId mm) {
+        return chooser.firstPossible(
+                m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
+    }
+
+    /** A step that reads a page from swap or copies a page, into a free frame; or null. */
+    private static @Nullable Op findStepWithNewPage(StepChooser chooser, Machine m, MmId mm) {
+        if (chooser.bypassesSwapCache()) {
+            Op bypassingRead =
+                    chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+            if (bypassingRead != null) {
+                return bypassingRead;
+            }
         }
-        if (op == null) {
-            op = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
+        Op cachedRead = chooser.withFreeFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
+        if (cachedRead != null) {
+            return cachedRead;
         }
-        if (op == null) {
-            // Fork must copy a pinned page, instead of sharing it.
-            op = chooser.withFreeFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
-        }
-        return op == null ? chooser.firstPossible(m, waysToGiveUp(mm)) : op;
+        // Fork must copy a pinned page, instead of sharing it.
+        return chooser.withFreeFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
     }
 
     /**
-     * The steps that continue a call of the process, and need no choice of a frame or slot. They are derived from the
-     * list of all operations, so that a new operation needs no entry here.
+     * The steps that continue a call of the process, and need no frame or slot. They are derived from the list of all
+     * operations, so that a new operation needs no entry here.
      */
-    private static Op[] choicelessCallSteps(MmId mm) {
+    private static Op[] listSimpleCallSteps(MmId mm) {
         List<Op> givingUp = List.of(waysToGiveUp(mm));
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            if (continuesCall(kind) && needsNoChoice(kind)) {
-                // Each argument is either the process, or the outcome of an allocation.
-                List<Object> arguments = kind.args().stream()
-                        .<Object>map(arg -> arg.type() == MmId.class ? mm : OK)
-                        .toList();
-                Op step = kind.make(arguments);
+            if (continuesCall(kind) && takesOnlyProcessAndAllocations(kind)) {
+                Op step = buildWithSuccessfulAllocations(kind, mm);
                 if (!givingUp.contains(step)) {
                     steps.add(step);
                 }
@@ -118,17 +120,28 @@ final class FinishingSteps {
         return steps.toArray(Op[]::new);
     }
 
-    /**
-     * Whether an operation is a later step of a call, and not its first step. Such an operation can complete some work,
-     * and is rejected with {@code NO_SUCH_CALL} if no call is running.
-     */
+    /** Whether an operation is a later step of a call, and not its first step. */
     private static boolean continuesCall(OpKind kind) {
-        return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
+        boolean canCompleteWork = kind.ends() != Ends.NOTHING;
+        return canCompleteWork && requiresRunningCall(kind);
     }
 
-    /** Whether an operation takes no arguments but a process and the outcomes of its allocations. */
-    private static boolean needsNoChoice(OpKind kind) {
+    private static boolean requiresRunningCall(OpKind kind) {
+        return kind.rejections().contains(Rejection.NO_SUCH_CALL);
+    }
+
+    /** An {@code Op.Alloc} argument says whether a memory allocation in the step succeeds. */
+    private static boolean takesOnlyProcessAndAllocations(OpKind kind) {
         return kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class);
+    }
+
+    private static Op buildWithSuccessfulAllocations(OpKind kind, MmId mm) {
+        List<Object> arguments = new ArrayList<>();
+        for (OpKind.Arg arg : kind.args()) {
+            boolean isProcess = arg.type() == MmId.class;
+            arguments.add(isProcess ? mm : Op.Alloc.OK);
+        }
+        return kind.make(arguments);
     }
 
     /** The steps that end a call without success: by a retry, a failed allocation or a signal. */
@@ -152,6 +165,7 @@ final class FinishingSteps {
         }
         if (m.folio(head).hasPendingDestination()) {
             // The folio has been copied, but the copy has not replaced it yet. Replace it, or else undo the migration.
+            // "busy" would simulate another task that holds a transient reference to the page.
             Op replace = new Migrate.Move(head, /* busy= */ false);
             boolean wouldSucceed = replace.apply(m).result().equals(Result.OK); // apply() does not change m
             return chooser.firstPossible(m, wouldSucceed ? replace : new Migrate.Undo(head));

@@ -45,11 +45,12 @@ public class KernelGoals extends StepChooser {
      * @param allowed accepts the operations that the user has not forbidden
      */
     public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
-        this(
-                allowed,
-                // With a stride of 0, every search for a free frame or slot starts again at "first".
-                new Placement(bounds.pages(), /* first= */ 0, /* stride= */ 0),
-                new Placement(bounds.slots(), /* first= */ 0, /* stride= */ 0));
+        this(allowed, lowestFreeOf(bounds.pages()), lowestFreeOf(bounds.slots()));
+    }
+
+    /** A placement that begins every search for a free frame or slot at number 0. */
+    private static Placement lowestFreeOf(int count) {
+        return new Placement(count, /* first= */ 0, /* stride= */ 0);
     }
 
     protected KernelGoals(Predicate<Op> allowed, Placement frames, Placement slots) {
@@ -94,9 +95,8 @@ public class KernelGoals extends StepChooser {
     protected final @Nullable Op faultStep(Machine m, MmId mm, Va va, boolean write) {
         Pte pte = m.mm(mm).ptes().get(va);
         Offset shmemOffset = m.mm(mm).vmas().at(va).offset();
-        if (pte instanceof Pte.Present entry && entry.waits()) {
-            // The PTE is inaccessible until the page has storage for its tags. Make it accessible if the storage is
-            // there by now, and otherwise begin to reserve the storage.
+        if (waitsForTagStorage(pte)) {
+            // Make the PTE accessible if the storage is there by now, and otherwise begin to reserve the storage.
             return firstPossible(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
         }
         if (shmemOffset != null) {
@@ -112,6 +112,11 @@ public class KernelGoals extends StepChooser {
             return withFreeFrames(m, ORDER_0, page -> new ZeroPage.Cow(mm, va, page));
         }
         return writeProtectionFault(m, mm, va);
+    }
+
+    /** Whether a PTE is kept inaccessible until its page has storage for its tags. */
+    static boolean waitsForTagStorage(@Nullable Pte pte) {
+        return pte instanceof Pte.Present entry && entry.waits();
     }
 
     /** Maps the shmem file's page or looks it up in swap. If the file has a hole at this offset, adds a new page. */
@@ -172,7 +177,8 @@ public class KernelGoals extends StepChooser {
     /** Moves a folio to other frames. */
     public Goal migrate(Pfn page) {
         Goal copy = m -> copyStep(m, page);
-        return unmapForMigration(page).then(copy.once()).then(finishAllWork());
+        Goal copyAtMostOnce = copy.once();
+        return unmapForMigration(page).then(copyAtMostOnce).then(finishAllWork());
     }
 
     /** The step that copies a migrating folio into free frames of the same order, or null. */

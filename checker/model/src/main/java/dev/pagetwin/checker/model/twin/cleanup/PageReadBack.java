@@ -24,7 +24,6 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * Makes every page accessible again at the end of a test run, from swap if necessary, as a part of the {@link Cleanup}.
@@ -48,10 +47,13 @@ final class PageReadBack {
     /** Makes whole system calls, each of which takes several steps. */
     private final CallsToCompletion calls;
 
-    PageReadBack(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
+    private final PageDiscarder discarder;
+
+    PageReadBack(LiveRun run, KernelGoals goals, CallsToCompletion calls, PageDiscarder discarder) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;
+        this.discarder = discarder;
     }
 
     /** Reads the pages of all VMAs. Returns the offsets of the shmem file's pages that were not read in this way. */
@@ -59,29 +61,26 @@ final class PageReadBack {
         List<Offset> unreadShmem =
                 new ArrayList<>(run.machine().file().entries().keys());
         // The resident pages come first, since they may have to make room for the others.
-        readMappings(/* inSwap= */ false, unreadShmem);
-        readMappings(/* inSwap= */ true, unreadShmem);
+        readMappings(/* inSwap= */ false).forEach(unreadShmem::remove);
+        readMappings(/* inSwap= */ true).forEach(unreadShmem::remove);
         return unreadShmem;
     }
 
-    /**
-     * Reads either the swapped-out or the other pages of all VMAs.
-     *
-     * @param unreadShmem the offsets of the shmem pages that are still to be read. This method removes the offset of
-     *     each page that it reads
-     */
-    private void readMappings(boolean inSwap, List<Offset> unreadShmem) {
+    /** Reads either the swapped-out or the other pages of all VMAs. Returns the offsets of the shmem pages read. */
+    private List<Offset> readMappings(boolean inSwap) {
+        List<Offset> readShmem = new ArrayList<>();
         for (MmId mm : run.machine().mms().keys()) {
             for (Va va : run.machine().mm(mm).vmas().keys()) {
                 if (!run.isOver() && isInSwap(mm, va) == inSwap) {
                     Offset shmemOffset = run.machine().offset(mm, va);
                     boolean wasRead = readPage(mm, va);
                     if (wasRead && shmemOffset != null) {
-                        unreadShmem.remove(shmemOffset);
+                        readShmem.add(shmemOffset);
                     }
                 }
             }
         }
+        return readShmem;
     }
 
     /**
@@ -91,24 +90,32 @@ final class PageReadBack {
     void readUnmappedShmemPages(List<Offset> offsets) {
         MmId mm = run.machine().mms().keys().get(0);
         Va va = Va.of(0);
-        Predicate<Offset> isSwappedOut = offset -> run.machine().file().swapped(offset) != null;
         // False sorts before true, so the swapped-out pages come last.
-        offsets.sort(Comparator.comparing(isSwappedOut::test));
+        offsets.sort(Comparator.comparing(this::isShmemPageInSwap));
         for (Offset offset : offsets) {
             SharedFile file = run.machine().file();
             if (!file.entries().has(offset)) {
                 // The page was freed meanwhile, to make room for another.
                 continue;
             }
-            // The ghost state is the specification's record of what user space has last stored.
-            boolean expectsTags = !file.ghost().at(offset).tags().isZero();
+            boolean expectsTags = !lastStoredTagsAreZero(file, offset);
             if (calls.runToEnd(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
+                // The new VMA has no PTE yet, and readPage() does not fault in a page that merely lacks a PTE.
                 run.takeStepsOf(goals.access(mm, va, /* write= */ false));
                 readPage(mm, va);
                 calls.runToEnd(new Munmap(mm, va, ONE_PAGE));
                 calls.runToEnd(new Punch(offset));
             }
         }
+    }
+
+    private boolean isShmemPageInSwap(Offset offset) {
+        return run.machine().file().swapped(offset) != null;
+    }
+
+    /** The specification records what user space has last stored, and calls that record the ghost state. */
+    private static boolean lastStoredTagsAreZero(SharedFile file, Offset offset) {
+        return file.ghost().at(offset).tags().isZero();
     }
 
     /**
@@ -127,7 +134,8 @@ final class PageReadBack {
             releasePinsMlocksAndPageCache();
             makeAccessible(mm, va);
         }
-        calls.requireDone(!isInaccessible(mm, va) || isBlockedByMemoryShortage(mm, va), "read every page");
+        UnfinishedCleanup.requireDone(
+                run, !isInaccessible(mm, va) || isBlockedByMemoryShortage(mm, va), "read every page");
         if (run.twin().comparison() == Compare.RESULTS) {
             // The states are not compared, so only a load can show a wrong content.
             loadDataAndTags(mm, va);
@@ -150,14 +158,14 @@ final class PageReadBack {
         }
         if (!run.takeStepsOf(goals.access(mm, va, /* write= */ false))) {
             // The fault has not succeeded, probably for lack of a free frame. Make room, and try again.
-            calls.discardResidentPages();
+            discarder.discardResidentPages();
             run.takeStepsOf(goals.access(mm, va, /* write= */ false));
         }
         calls.finishAll();
     }
 
     /**
-     * Undoes what keeps {@link CallsToCompletion#discardResidentPages} from freeing a frame: pins, mlock, and the page
+     * Undoes what keeps {@link PageDiscarder#discardResidentPages} from freeing a frame: pins, mlock, and the page
      * cache.
      */
     private void releasePinsMlocksAndPageCache() {
@@ -209,6 +217,6 @@ final class PageReadBack {
         if (Finishing.isOutOfMemory(run.machine())) {
             return true;
         }
-        return run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
+        return KernelGoals.waitsForTagStorage(run.machine().mm(mm).ptes().get(va));
     }
 }

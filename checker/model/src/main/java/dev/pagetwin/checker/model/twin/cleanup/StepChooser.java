@@ -31,7 +31,7 @@ public abstract class StepChooser {
     static final int ORDER_0 = 0;
 
     /** Accepts the steps that the user has not excluded. */
-    private final Predicate<Op> allowed;
+    private final Predicate<Op> allowedByUser;
 
     /** Chooses a free page frame whenever a step needs one. */
     private final Placement frames;
@@ -39,8 +39,8 @@ public abstract class StepChooser {
     /** Chooses a free swap slot whenever a step needs one. */
     private final Placement slots;
 
-    StepChooser(Predicate<Op> allowed, Placement frames, Placement slots) {
-        this.allowed = allowed;
+    StepChooser(Predicate<Op> allowedByUser, Placement frames, Placement slots) {
+        this.allowedByUser = allowedByUser;
         this.frames = frames;
         this.slots = slots;
     }
@@ -63,7 +63,7 @@ public abstract class StepChooser {
     /** The first of the steps that is possible, or null. */
     protected final @Nullable Op firstPossible(Machine m, Op... steps) {
         for (Op op : steps) {
-            if (isEnabled(m, op) && allowed.test(op)) {
+            if (isEnabled(m, op) && allowedByUser.test(op)) {
                 return op;
             }
         }
@@ -113,7 +113,7 @@ public abstract class StepChooser {
      */
     protected final @Nullable Op withFreeFrames(Machine m, int order, Function<Pfn, Op> step) {
         // The placement works with frame numbers. The lambdas say whether a frame is free, and build the step for it.
-        return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
+        return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowedByUser);
     }
 
     /** Like {@link #withFreeFrames}, but finds swap slots. */
@@ -123,6 +123,6 @@ public abstract class StepChooser {
                 order,
                 slot -> m.slot(SlotId.of(slot)).state() == SlotState.FREE,
                 slot -> step.apply(SlotId.of(slot)),
-                allowed);
+                allowedByUser);
     }
 }

@@ -48,16 +48,19 @@ final class SwapSteps {
             if (unmap != null) {
                 return unmap;
             }
-            return chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
+            return chooser.withFreeSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, /* tagalloc= */ OK));
         }
         if (folio.lock() == FolioLock.RECLAIM) {
             // The folio can be written or dropped only after its last PTE is unmapped. Until then, unmap a PTE.
-            Op writeOrDrop =
-                    folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
+            Op writeOrDrop = folio.dirty()
+                    ? new Reclaim.Writeback(head, /* tagalloc= */ OK)
+                    : new Reclaim.Drop(head, /* busy= */ false);
             if (chooser.firstPossible(m, writeOrDrop) != null) {
                 return writeOrDrop;
             }
-            return chooser.firstPossibleAtMappings(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+            // Both swap_duplicate() and the allocation for the saved tags are to succeed.
+            return chooser.firstPossibleAtMappings(
+                    m, head, (mm, va) -> new Reclaim.Unmap(mm, va, /* dup= */ OK, /* tagalloc= */ OK));
         }
         // The folio is not isolated yet. Isolate it, but first end a write to swap that is in progress.
         Op endWriteOrIsolate = chooser.firstPossible(
@@ -95,7 +98,7 @@ final class SwapSteps {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean needsEmptying = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
                     && m.slot(slot).state() != SlotState.FREE;
-            Op op = needsEmptying ? ofEmptyingSlot(chooser, m, slot) : null;
+            Op op = needsEmptying ? nextStepOfEmptyingSlot(chooser, m, slot) : null;
             if (op != null) {
                 return op;
             }
@@ -109,7 +112,7 @@ final class SwapSteps {
      * The next step of {@code try_to_unuse} for a slot in use, or null. It reads the slot into the swap cache, gives
      * the page to each shmem offset and PTE that refers to the slot, and then frees the slot.
      */
-    private static @Nullable Op ofEmptyingSlot(StepChooser chooser, Machine m, SlotId slot) {
+    private static @Nullable Op nextStepOfEmptyingSlot(StepChooser chooser, Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);
         if (cached == null) {
             return chooser.withFreeFrames(m, ORDER_0, page -> new Readahead(slot, page));

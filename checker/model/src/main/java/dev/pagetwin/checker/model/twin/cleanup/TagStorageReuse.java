@@ -34,10 +34,13 @@ final class TagStorageReuse {
     /** Runs a system call or page fault to its end. */
     private final CallsToCompletion calls;
 
-    TagStorageReuse(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
+    private final PageDiscarder discarder;
+
+    TagStorageReuse(LiveRun run, KernelGoals goals, CallsToCompletion calls, PageDiscarder discarder) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;
+        this.discarder = discarder;
     }
 
     /**
@@ -46,24 +49,17 @@ final class TagStorageReuse {
      * @param isSelected gets the first frame of each block
      */
     void storeDataInBlocks(Predicate<Pfn> isSelected) {
-        boolean hasDynamicTagStorage = run.machine().hasDynamicTagStorage();
-        if (!hasDynamicTagStorage) {
+        if (!run.machine().hasDynamicTagStorage()) {
             return;
         }
         MmId mm = run.machine().mms().keys().get(0);
-        List<Va> addressesWithoutVma = run.machine().bounds().vaIds().stream()
-                .filter(address -> !run.machine().mm(mm).vmas().has(address))
-                .toList();
+        List<Va> addressesWithoutVma = listAddressesWithoutVma(mm);
         List<Va> temporaryVmas = new ArrayList<>();
         for (StorageBlock block : listBlocks()) {
             if (!isSelected.test(block.firstFrame())) {
                 continue;
             }
-            List<Integer> indicesInBlock = goals.frameIndexesToFillWithData(block.frameCount());
-            List<Pfn> frames = indicesInBlock.stream()
-                    .limit(addressesWithoutVma.size())
-                    .map(block.firstFrame()::plus)
-                    .toList();
+            List<Pfn> frames = chooseFrames(block, /* maxFrames= */ addressesWithoutVma.size());
             // Each frame needs an address. The VMAs are kept for the next block.
             while (temporaryVmas.size() < frames.size()) {
                 Va va = addressesWithoutVma.get(temporaryVmas.size());
@@ -73,6 +69,21 @@ final class TagStorageReuse {
             storeData(mm, temporaryVmas, frames);
         }
         temporaryVmas.forEach(va -> calls.runToEnd(new Munmap(mm, va, ONE_PAGE)));
+    }
+
+    private List<Va> listAddressesWithoutVma(MmId mm) {
+        return run.machine().bounds().vaIds().stream()
+                .filter(address -> !run.machine().mm(mm).vmas().has(address))
+                .toList();
+    }
+
+    /** The frames of a block that are to get data. */
+    private List<Pfn> chooseFrames(StorageBlock block, int maxFrames) {
+        List<Integer> indicesInBlock = goals.frameIndexesToFillWithData(block.frameCount());
+        return indicesInBlock.stream()
+                .limit(maxFrames)
+                .map(block.firstFrame()::plus)
+                .toList();
     }
 
     private record StorageBlock(Pfn firstFrame, int frameCount) {}
@@ -105,7 +116,7 @@ final class TagStorageReuse {
         }
         for (Va va : populated) {
             run.takeIfEnabled(new Store(mm, va, /* data= */ 0));
-            calls.discard(mm, va, ONE_PAGE);
+            discarder.discard(mm, va, ONE_PAGE);
         }
     }
 }

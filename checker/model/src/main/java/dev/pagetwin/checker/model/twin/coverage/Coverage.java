@@ -44,15 +44,15 @@ public final class Coverage implements RunObserver, Serializable {
     /** How often the precondition of each property held, by the property's name. */
     private final TreeMap<String, Long> preconditions = new TreeMap<>();
     /** How often contpte blocks were folded, unfolded or otherwise changed. */
-    private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
+    private final EnumMap<BlockChange, Long> contpteBlockChanges = new EnumMap<>(BlockChange.class);
 
     private final RaceCoverage races = new RaceCoverage();
 
     /** The operations in which the design made another legal choice than the reference. */
-    private final TreeSet<String> differing = new TreeSet<>();
+    private final TreeSet<String> operationsUnlikeReference = new TreeSet<>();
 
     /** The names of the violated monitors that are only warnings: they fail no step, but ask for a human's review. */
-    private final TreeSet<String> forReview = new TreeSet<>();
+    private final TreeSet<String> monitorsForReview = new TreeSet<>();
 
     /**
      * The design's author can declare conditions that a search should reach at least once. This map says for each
@@ -66,14 +66,13 @@ public final class Coverage implements RunObserver, Serializable {
     public static final class Counts implements Serializable {
         private static final long serialVersionUID = 1L;
 
-        /** The number of steps that completed successfully. */
-        private long taken;
+        private long completed;
 
         private long failed;
         private final TreeMap<Rejection, Long> rejected = new TreeMap<>();
 
         public long taken() {
-            return taken;
+            return completed;
         }
 
         public long failed() {
@@ -107,7 +106,7 @@ public final class Coverage implements RunObserver, Serializable {
     public void onStep(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        // Race coverage counts the operations that run while other work is in progress. Finding that work scans the
+        // RaceCoverage counts the steps that run while other work is in progress. Finding that work scans the
         // state, which is too slow on a large machine. A Bulk step, a whole call on many pages, is left out too.
         boolean countsRaces =
                 !(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds());
@@ -119,7 +118,7 @@ public final class Coverage implements RunObserver, Serializable {
         } else if (result instanceof Result.Failed) {
             counts.failed++;
         } else {
-            counts.taken++;
+            counts.completed++;
         }
     }
 
@@ -130,12 +129,12 @@ public final class Coverage implements RunObserver, Serializable {
 
     @Override
     public void onContpteBlockChanges(BlockChange change, long times) {
-        blocks.merge(change, times, Long::sum);
+        contpteBlockChanges.merge(change, times, Long::sum);
     }
 
     @Override
     public void onDesignChoice(Op op) {
-        differing.add(Ops.kindOf(op).name());
+        operationsUnlikeReference.add(Ops.kindOf(op).name());
     }
 
     @Override
@@ -145,22 +144,22 @@ public final class Coverage implements RunObserver, Serializable {
 
     @Override
     public void onReviewNeeded(String monitor) {
-        forReview.add(monitor);
+        monitorsForReview.add(monitor);
     }
 
     /** A note for the user about each monitor in {@link #forReview()}. */
     public List<String> reviewNotes() {
-        return forReview.stream().map(HardwareRules::reviewNote).toList();
+        return monitorsForReview.stream().map(HardwareRules::reviewNote).toList();
     }
 
     /** The names of the violated monitors that are only warnings. */
     public List<String> forReview() {
-        return List.copyOf(forReview);
+        return List.copyOf(monitorsForReview);
     }
 
     /** The operations in which the design made another legal choice than the reference, sorted. */
     public List<String> differing() {
-        return List.copyOf(differing);
+        return List.copyOf(operationsUnlikeReference);
     }
 
     /** The design's own conditions that never held, sorted. */
@@ -172,12 +171,12 @@ public final class Coverage implements RunObserver, Serializable {
     }
 
     /** Adds to an operation's completed, failed and rejected counts. */
-    public void addOperationCounts(String operation, long taken, long failed, Map<Rejection, Long> rejected) {
+    public void addOperationCounts(String operation, long completed, long failed, Map<Rejection, Long> rejected) {
         Counts counts = counts(operation);
-        counts.taken += taken;
+        counts.completed += completed;
         counts.failed += failed;
         rejected.forEach((reason, n) -> counts.rejected.merge(reason, n, Long::sum));
-        steps += taken + failed + rejected.values().stream().mapToLong(n -> n).sum();
+        steps += completed + failed + rejected.values().stream().mapToLong(n -> n).sum();
     }
 
     private Counts counts(String operation) {
@@ -186,12 +185,13 @@ public final class Coverage implements RunObserver, Serializable {
 
     /** Merges the coverage of another search. */
     public void add(Coverage other) {
-        other.operations.forEach((name, added) -> addOperationCounts(name, added.taken, added.failed, added.rejected));
+        other.operations.forEach(
+                (name, added) -> addOperationCounts(name, added.completed, added.failed, added.rejected));
         other.preconditions.forEach(this::onPreconditionHits);
-        other.blocks.forEach(this::onContpteBlockChanges);
+        other.contpteBlockChanges.forEach(this::onContpteBlockChanges);
         races.add(other.races);
-        differing.addAll(other.differing);
-        forReview.addAll(other.forReview);
+        operationsUnlikeReference.addAll(other.operationsUnlikeReference);
+        monitorsForReview.addAll(other.monitorsForReview);
         other.conditions.forEach(this::onConditionChecked);
     }
 
@@ -202,7 +202,7 @@ public final class Coverage implements RunObserver, Serializable {
 
     /** How often contpte blocks changed in each way; empty if no block was ever formed. */
     public Map<BlockChange, Long> blocks() {
-        return blocks;
+        return contpteBlockChanges;
     }
 
     public long steps() {

@@ -13,7 +13,8 @@ import java.util.stream.IntStream;
 
 /**
  * Counts which races a test has covered. A <em>race</em> is a pair: an activity that is in progress, such as a fork or
- * writeback ({@link InFlight}), and a kind of operation that runs meanwhile, such as {@code reclaim.unmap}.
+ * writeback ({@link InFlight}), and a kind of operation that runs meanwhile, such as {@code reclaim.unmap}. So this is
+ * about the order of whole steps, and not about what another CPU does within one step.
  */
 public final class RaceCoverage implements Serializable {
     private static final long serialVersionUID = 1L;
@@ -36,12 +37,13 @@ public final class RaceCoverage implements Serializable {
 
     /** Counts a step once for each activity that was in progress before it. */
     void count(Machine before, OpKind kind) {
+        // Only the kinds of bulk steps have no column, and Coverage leaves those out.
         int column = COLUMNS.getOrDefault(kind, 0);
-        // activeIn() returns one bit for each activity in progress. Visit the set bits, lowest first: the expression
-        // "active &= active - 1" clears the lowest set bit.
-        for (long active = InFlight.activeIn(before); active != 0; active &= active - 1) {
-            int activity = Long.numberOfTrailingZeros(active);
+        long activityBits = InFlight.activeIn(before);
+        while (activityBits != 0) {
+            int activity = Long.numberOfTrailingZeros(activityBits);
             counts[activity][column]++;
+            activityBits &= ~(1L << activity);
         }
     }
 
@@ -99,7 +101,8 @@ public final class RaceCoverage implements Serializable {
 
     /** The number of races that are not known to be impossible. */
     public int possible() {
-        return reached() - reachedThoughImpossible().size() + neverReached().size();
+        int possibleAndReached = reached() - reachedThoughImpossible().size();
+        return possibleAndReached + neverReached().size();
     }
 
     /** Receives a race and its count. */

@@ -42,7 +42,7 @@ public sealed interface Harm {
          * Matches the name of a Java field, perhaps followed by a key in brackets or braces: {@code saved}, {@code
          * store.saved[3]} or <code>taken{3}</code>.
          */
-        private static final Pattern FIELD = Pattern.compile("[\\w.]+([\\[{].*)?");
+        private static final Pattern FIELD_WITH_OPTIONAL_KEY = Pattern.compile("[\\w.]+([\\[{].*)?");
 
         @Override
         public String words() {
@@ -51,7 +51,7 @@ public sealed interface Harm {
 
         /** Whether the description only names the Java field that holds the leaked tags. */
         public boolean isField() {
-            return FIELD.matcher(description).matches();
+            return FIELD_WITH_OPTIONAL_KEY.matcher(description).matches();
         }
 
         /** Whether the description is about a block of the memory that is set aside to store tags. */
@@ -61,8 +61,8 @@ public sealed interface Harm {
     }
 
     /**
-     * Any other effect. Its sentence is kept in parts. For example, "the page of A at v0 is wrongly marked clean, so
-     * reclaim may discard it" has the parts that are shown below.
+     * Any other effect. Its sentence is kept in parts, so that a report can write "process A" for "A". For example,
+     * "the page of A at v0 is wrongly marked clean, so reclaim may discard it" has the parts that are shown below.
      *
      * @param opening the words before the process: "the page of ". Without a process, all words of the event
      * @param process the process concerned: A. Null if the event concerns no process

@@ -34,15 +34,15 @@ final class HarmFinder {
      * The first user-visible violation after a step, or null.
      *
      * @param after the implementation's state after the step
-     * @param accounting the implementation's reference counts
+     * @param implCounts the implementation's reference counts
      * @param stores the data and tags that each process has stored during the run
      */
     static @Nullable Harm findHarm(
-            Machine before, List<HardwareEvent> events, Machine after, Accounting accounting, StoreHistory stores) {
+            Machine before, List<HardwareEvent> events, Machine after, Accounting implCounts, StoreHistory stores) {
         for (Invariant invariant : Invariants.ALL) {
             // harm() is the sentence for the report. Only an invariant that matters to user space has one.
             boolean isUserVisible = !invariant.harm().isEmpty();
-            Place place = isUserVisible ? firstViolation(invariant, after, accounting) : null;
+            Place place = isUserVisible ? firstViolation(invariant, after, implCounts) : null;
             if (place != null) {
                 return InvariantHarm.describe(invariant, place, after, stores);
             }
@@ -50,42 +50,48 @@ final class HarmFinder {
         for (Monitor monitor : Monitors.ALL) {
             Checks checks = new Checks();
             monitor.judge(before, events, checks);
-            if (!checks.broken().isEmpty()) {
+            Place firstPlace = firstViolationIn(checks);
+            if (firstPlace != null) {
                 String template = monitor.rationale().harm();
-                Place firstPlace = checks.broken().get(0);
                 return HarmTemplates.fill(monitor.name(), template, firstPlace);
             }
         }
-        Harm leak = findLeak(after, accounting);
+        Harm leak = findLeak(after, implCounts);
         return leak != null ? leak : findWrongMemoryType(after);
     }
 
     /** The place of the invariant's first violation, or null if the invariant holds. */
-    static @Nullable Place firstViolation(Invariant invariant, Machine m, Accounting accounting) {
+    static @Nullable Place firstViolation(Invariant invariant, Machine m, Accounting implCounts) {
         Checks checks = new Checks();
-        invariant.judge(m, accounting, checks);
-        return checks.broken().isEmpty() ? null : checks.broken().get(0);
+        invariant.judge(m, implCounts, checks);
+        return firstViolationIn(checks);
+    }
+
+    /** A rule writes the places at which it is violated into a {@link Checks}. Returns the first, or null. */
+    private static @Nullable Place firstViolationIn(Checks checks) {
+        List<Place> violations = checks.broken();
+        return violations.isEmpty() ? null : violations.get(0);
     }
 
     /**
      * Finds a page, swap slot or tag storage block that leaks because its count is too high. A tag storage block is a
      * group of frames that holds the tags of other pages.
      *
-     * @param counted the implementation's counters
+     * @param implCounts the implementation's counters
      */
-    private static @Nullable Harm findLeak(Machine m, Accounting counted) {
+    private static @Nullable Harm findLeak(Machine m, Accounting implCounts) {
         // The correct counts for this state. references() has the refcount of each page, users() the swap count of each
         // slot, and storageUsers() the number of pages that have their tags in each block.
         Accounting expected = Accounting.of(m);
-        Id page = firstCountedTooHigh(expected.references(), counted.references());
+        Id page = firstCountedTooHigh(expected.references(), implCounts.references());
         if (page != null) {
             return Harm.Event.of("RefcountMatchesReferences", "page frame ", page, " leaks: it is never freed");
         }
-        Id slot = firstCountedTooHigh(expected.users(), counted.users());
+        Id slot = firstCountedTooHigh(expected.users(), implCounts.users());
         if (slot != null) {
             return Harm.Event.of("SwapCountMatchesEntries", "swap slot ", slot, " leaks: it is never freed");
         }
-        Id block = firstCountedTooHigh(expected.storageUsers(), counted.storageUsers());
+        Id block = firstCountedTooHigh(expected.storageUsers(), implCounts.storageUsers());
         if (block != null) {
             return Harm.Event.of(
                     "TagBlockCountMatchesUsers", "tag storage block ", block, " leaks: it is never reused for data");
@@ -94,10 +100,10 @@ final class HarmFinder {
     }
 
     private static <K extends Id> @Nullable K firstCountedTooHigh(
-            IdMap<K, Integer> expected, IdMap<K, Integer> counted) {
-        for (K id : counted.keys()) {
+            IdMap<K, Integer> expected, IdMap<K, Integer> implCounts) {
+        for (K id : implCounts.keys()) {
             int expectedCount = expected.has(id) ? expected.at(id) : 0;
-            if (counted.at(id) > expectedCount) {
+            if (implCounts.at(id) > expectedCount) {
                 return id;
             }
         }

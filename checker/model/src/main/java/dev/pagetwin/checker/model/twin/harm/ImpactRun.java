@@ -25,10 +25,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * report is more useful if it says that the flag leads to lost data or tags.
  *
  * <p>From the divergence on, the two sides are no longer compared. The implementation goes on from its wrong state. The
- * specification only keeps track of what user space has stored, so that {@link StepImpact} can recognise a loss.
+ * specification only keeps track of what user space has stored. After each step, a {@link StepImpact} gives the new
+ * state, and the {@link Harm} that a user would see, if any.
  *
- * <p>The run is <em>inconclusive</em> once harm can no longer be recognised: either it is unclear what user space has
- * stored, or the state is too corrupt to read.
+ * <p>The search may be <em>inconclusive</em>: the implementation crashes, its state is too corrupt to read, or it is
+ * unclear what user space has stored. The methods of this class then return null.
  */
 public final class ImpactRun {
     private final Implementation impl;
@@ -36,7 +37,7 @@ public final class ImpactRun {
     /** Which process has stored what. This only serves to word the report. */
     private final StoreHistory stores;
 
-    /** The implementation's current state, with the specification's ghost state. */
+    /** The implementation's current state, plus the specification's record of what user space has stored. */
     private Machine machine;
 
     /** The user-visible effect of the last step, or null if it has none. */
@@ -51,7 +52,7 @@ public final class ImpactRun {
 
     /**
      * Replays the steps of a failed run, and continues past the divergence until harm shows or the steps end. Returns
-     * null if the run is inconclusive, crashes, or does not diverge after all.
+     * null if the search is inconclusive, which includes a replay that does not diverge at all.
      *
      * @param bounds the size of the machine
      * @param design the implementation's code for managing tags
@@ -88,7 +89,7 @@ public final class ImpactRun {
         return new LiveRun(new Twin(bounds, design, withStates, RunObserver.NONE)).withReplayLength(steps);
     }
 
-    /** The impact of the twin's last step, {@code op}. Null after a crash, or if the run is inconclusive. */
+    /** The impact of the twin's last step, {@code op}, or null if the search is inconclusive. */
     private static @Nullable StepImpact impactOfDivergingStep(
             Twin twin, StoreHistory stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.CRASH) {
@@ -100,7 +101,9 @@ public final class ImpactRun {
             return new StepImpact(twin.machine(), Harms.stalled(violatedProperty));
         }
         Outcome specOutcome = new Outcome(twin.result(), twin.machine());
-        String implResult = divergence.implResultOrElse(specOutcome.result().text());
+        // A divergence records the implementation's result only if it differs from the specification's.
+        String specResult = specOutcome.result().text();
+        String implResult = divergence.implResultOrElse(specResult);
         return StepImpact.assess(twin.implementation(), stores, op, before, specOutcome, implResult);
     }
 
@@ -125,16 +128,23 @@ public final class ImpactRun {
             Result implResult = impl.run(op);
             stores.add(op, specOutcome.result());
             StepImpact impact = StepImpact.assess(impl, stores, op, machine, specOutcome, implResult.text());
-            if (impact != null) {
-                machine = impact.state();
-                harm = impact.harm();
-                return specOutcome.result();
+            if (impact == null) {
+                return null;
             }
+            machine = impact.state();
+            harm = impact.harm();
+            return specOutcome.result();
         } catch (Throwable e) {
-            // An implementation with corrupt state may throw anything. Only a problem of pagetwin itself is rethrown.
-            CaughtExceptions.findRealFailure(e);
+            // An implementation with corrupt state may throw anything.
+            rethrowIfCausedByPagetwin(e);
+            return null;
         }
-        return null;
+    }
+
+    /** Throws if {@code e} means that pagetwin has met a limit of its own or has filled the heap. */
+    private static void rethrowIfCausedByPagetwin(Throwable e) {
+        // This call throws in those two cases. Otherwise it returns the crash, which no report needs.
+        CaughtExceptions.findRealFailure(e);
     }
 
     /** The user-visible effect of the last step, or null. */

@@ -19,10 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Finds a <em>risk</em> in the implementation's state after a failed step: something wrong that has lost nothing yet,
  * but may lead to a loss. An example is a dirty page that is marked clean. A report names a risk if {@link HarmFinder}
- * finds no actual loss.
- *
- * <p>A risk is returned as a {@link Harm}, which holds a sentence for the report. {@code disagreement(...)} builds such
- * a sentence by concatenating its arguments.
+ * finds no actual loss. A risk is returned as a {@link Harm} too.
  */
 final class RiskFinder {
     private RiskFinder() {}
@@ -111,16 +108,20 @@ final class RiskFinder {
             }
             for (Va va : actual.mm(id).ptes().keys()) {
                 if (isWronglyClean(id, va, expected, actual)) {
-                    boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
-                            && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
-                    Harm.Event event = wasStoredByProcess
-                            ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
-                            : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");
-                    return event.withConsequence("reclaim may discard it");
+                    return describeWronglyClean(id, va, expected, stores).withConsequence("reclaim may discard it");
                 }
             }
         }
         return null;
+    }
+
+    /** The sentence says that the process has stored the content only if that is true. */
+    private static Harm.Event describeWronglyClean(MmId id, Va va, Machine expected, StoreHistory stores) {
+        boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
+                && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
+        return wasStoredByProcess
+                ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
+                : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");
     }
 
     private static boolean isWronglyClean(MmId id, Va va, Machine expected, Machine actual) {
@@ -154,9 +155,9 @@ final class RiskFinder {
         if (m.folio(head).dirty()) {
             return true;
         }
-        int dirtyPtes = m.entries(
+        int dirtyPteCount = m.entries(
                 Pte.Present.class, pte -> pte.dirty() && m.head(pte.page()).equals(head));
-        return dirtyPtes > 0;
+        return dirtyPteCount > 0;
     }
 
     /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
@@ -169,11 +170,14 @@ final class RiskFinder {
                 if (actual.free(page)) {
                     return disagreement("page frame ", page, " is freed while still in use");
                 }
-            } else if (noCallInProgress
-                    && folio.locked()
-                    && !expected.folio(page).locked()) {
+                continue;
+            }
+            boolean isLeftLocked =
+                    noCallInProgress && folio.locked() && !expected.folio(page).locked();
+            if (isLeftLocked) {
                 return disagreement("page frame ", page, " is never unlocked").withConsequence("its waiters hang");
-            } else if (isDirty(expected, page) && !isDirty(actual, page)) {
+            }
+            if (isDirty(expected, page) && !isDirty(actual, page)) {
                 return disagreement("page frame ", page, " is wrongly marked clean")
                         .withConsequence("reclaim may discard its content");
             }
