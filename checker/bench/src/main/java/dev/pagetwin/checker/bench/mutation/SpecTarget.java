@@ -113,7 +113,7 @@ final class SpecTarget implements MutationTarget {
         Generator.RandomRun randomSteps = new Generator(preset).randomRun(randomSeed);
         Oracle invariants = new Oracle();
         Machine machine = Machine.boot(preset.bounds());
-        for (int step = 0; step < fixedSteps.size() + randomSteps.length(); step++) {
+        for (int step = 0; step < fixedSteps.size() + randomSteps.stepsFromBoot(); step++) {
             Op op = step < fixedSteps.size() ? fixedSteps.get(step) : randomSteps.next(machine);
             Outcome outcome = op.apply(machine);
             // Some invariants are about the new state, and others about the step that has led to it.

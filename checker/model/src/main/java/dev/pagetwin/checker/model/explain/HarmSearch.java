@@ -133,7 +133,7 @@ final class HarmSearch {
         if (run == null) {
             return new Continuation(ops, /* harms= */ false);
         }
-        while (run.harm() == null && ops.size() < randomSteps.length()) {
+        while (run.harm() == null && ops.size() < randomSteps.stepsFromBoot()) {
             Op op = run.chooseStep(state -> randomSteps.next(state));
             // Give up if the state has become too corrupt to choose a step, or to tell whether the step does harm.
             if (op == null || run.step(op) == null) {

@@ -40,7 +40,7 @@ class GeneratorReachTest {
         for (long seed = 0; coverage.steps() < end; seed++) {
             Generator.RandomRun run = generator.randomRun(seed);
             Machine machine = Machine.boot(preset.bounds());
-            for (int i = 0; i < run.length() && coverage.steps() < end; i++) {
+            for (int i = 0; i < run.stepsFromBoot() && coverage.steps() < end; i++) {
                 Op op = run.nextOrNearMiss(machine);
                 Outcome outcome = op.apply(machine);
                 coverage.onStep(machine, op, outcome.result());

@@ -82,7 +82,7 @@ class RandomSearchTest {
             for (int seed = 0; seed < 25; seed++) {
                 Machine m = boot;
                 Generator.RandomRun randomRun = generator.randomRun(seed);
-                for (int i = 0; i < randomRun.length(); i++) {
+                for (int i = 0; i < randomRun.stepsFromBoot(); i++) {
                     Outcome outcome = randomRun.next(m).apply(m);
                     rejected += outcome.result() instanceof Result.Rejected ? 1 : 0;
                     steps++;

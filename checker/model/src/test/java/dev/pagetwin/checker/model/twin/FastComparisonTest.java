@@ -42,7 +42,7 @@ class FastComparisonTest {
         for (int seed = 0; seed < 4; seed++) {
             Machine m = Machine.boot(preset.bounds());
             Generator.RandomRun randomRun = generator.randomRun(seed);
-            for (int i = 0; i < randomRun.length(); i++) {
+            for (int i = 0; i < randomRun.stepsFromBoot(); i++) {
                 m = randomRun.next(m).apply(m).machine();
                 counted.recomputeFor(m);
                 assertThat(counted.accounting()).isEqualTo(Accounting.of(m));
@@ -63,7 +63,7 @@ class FastComparisonTest {
                     ReferenceCounts counted = new ReferenceCounts(preset.bounds());
                     Generator.RandomRun randomRun = generator.randomRun(bug.id().hashCode());
                     Deque<Machine> last = new ArrayDeque<>(List.of(Machine.boot(preset.bounds())));
-                    for (int i = 0; i < Math.min(randomRun.length(), STEPS); i++) {
+                    for (int i = 0; i < Math.min(randomRun.stepsFromBoot(), STEPS); i++) {
                         Op op = randomRun.next(last.getLast());
                         try {
                             Binding.forOperation(op).callWithHangDetection(kernel, op);

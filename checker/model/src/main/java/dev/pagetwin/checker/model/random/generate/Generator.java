@@ -88,7 +88,7 @@ public final class Generator {
         RandomRun randomRun = randomRun(seed);
         List<Op> ops = new ArrayList<>();
         Machine m = boot;
-        for (int i = 0; i < randomRun.length(); i++) {
+        for (int i = 0; i < randomRun.stepsFromBoot(); i++) {
             Op op = randomRun.nextOrNearMiss(m);
             ops.add(op);
             m = op.apply(m).machine();
@@ -168,7 +168,7 @@ public final class Generator {
         }
 
         /** How many steps a run from boot should have. */
-        public int length() {
+        public int stepsFromBoot() {
             return length;
         }
 

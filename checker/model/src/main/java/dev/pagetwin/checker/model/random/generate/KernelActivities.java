@@ -187,7 +187,7 @@ final class KernelActivities extends KernelGoals {
     /** The next step towards unlocking any folio that a migration has locked, or null if there is no such step. */
     private @Nullable Op stepToEndMigration(Machine m) {
         for (Pfn head : m.folios().keys()) {
-            Op step = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
+            Op step = m.folio(head).lock() == FolioLock.MIGRATION ? stepTowardsUnlocking(m, head) : null;
             if (step != null) {
                 return step;
             }

@@ -121,7 +121,7 @@ final class RandomGoals extends KernelGoals {
         if (!preset.swapsOut() || (preset.enablesPath("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
-        return swapOut(page, () -> random.oneIn(4) ? SaveFailures.draw(m.bounds(), random) : Op.Alloc.OK);
+        return swapOutWithFailures(page, () -> random.oneIn(4) ? SaveFailures.draw(m.bounds(), random) : Op.Alloc.OK);
     }
 
     private static boolean hasContpte(Bounds bounds) {
@@ -310,7 +310,7 @@ final class RandomGoals extends KernelGoals {
      *
      * @param failureOfNextSave supplies the allocations that are to fail, or {@code Op.Alloc.OK} for none
      */
-    Goal swapOut(Pfn page, Supplier<Op.Alloc> failureOfNextSave) {
+    Goal swapOutWithFailures(Pfn page, Supplier<Op.Alloc> failureOfNextSave) {
         Goal withoutFailures = swapOut(page);
         return m -> {
             Op op = withoutFailures.next(m);

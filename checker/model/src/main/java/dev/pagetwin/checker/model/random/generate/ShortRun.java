@@ -47,7 +47,7 @@ public final class ShortRun {
 
     /** Takes random steps from boot. */
     public void takeStepsFromBoot() {
-        int stepCount = randomSteps.length();
+        int stepCount = randomSteps.stepsFromBoot();
         randomSteps.takeSteps(run, stepCount, testsRejections);
     }
 

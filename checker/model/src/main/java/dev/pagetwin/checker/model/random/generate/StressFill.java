@@ -184,7 +184,7 @@ final class StressFill {
         void attempt(Pfn page) {
             if (failures == Failures.FOR_GOOD) {
                 if (successesLeft == 0) {
-                    run.takeStepsOf(goals.swapOut(page, () -> Op.Alloc.FAILS));
+                    run.takeStepsOf(goals.swapOutWithFailures(page, () -> Op.Alloc.FAILS));
                     return;
                 }
                 successesLeft--;
@@ -201,7 +201,7 @@ final class StressFill {
         private void failEachAllocationInTurn(Pfn page, boolean laterAllocationsFailToo) {
             for (int nth = 1; nth <= MAX_RETRIES; nth++) {
                 Op.Alloc failing = new Op.Alloc(nth, laterAllocationsFailToo);
-                boolean isSwappedOut = run.takeStepsOf(goals.swapOut(page, () -> failing));
+                boolean isSwappedOut = run.takeStepsOf(goals.swapOutWithFailures(page, () -> failing));
                 if (isSwappedOut || run.twin().implementation().allocationsOfLastStep() < nth) {
                     return;
                 }

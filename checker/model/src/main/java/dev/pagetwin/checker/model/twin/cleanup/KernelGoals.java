@@ -212,7 +212,7 @@ public class KernelGoals extends StepChooser {
     }
 
     /** The next step towards unlocking a folio, or null. */
-    protected final @Nullable Op folioStep(Machine m, Pfn head) {
+    protected final @Nullable Op stepTowardsUnlocking(Machine m, Pfn head) {
         return FinishingSteps.ofFolio(this, m, head);
     }
 }

@@ -24,7 +24,7 @@ class HarmTest {
                 for (int seed = 0; seed < WALKS; seed++) {
                     Machine m = Machine.boot(preset.bounds());
                     Generator.RandomRun randomRun = generator.randomRun(seed);
-                    for (int i = 0; i < randomRun.length(); i++) {
+                    for (int i = 0; i < randomRun.stepsFromBoot(); i++) {
                         Machine before = m;
                         Op op = randomRun.next(m);
                         m = op.apply(m).machine();
