@@ -52,7 +52,7 @@ public abstract class ArchitectureRules {
     private static final String ABSTRACTION =
             "dev[.]pagetwin[.]checker[.]model[.]twin[.]state[.](Mm|Swap|Page|Pte|Counter)?Abstraction";
 
-    private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteStates";
+    private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteTranslator";
 
     /**
      * A root package holds the types that all its subpackages use (Geometry), and beside it the façade, which uses all

@@ -34,8 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Draw a short random sequence of operations, and run it on the design.
- *   <li>For each kind of id ({@code IdKinds.MM}, {@code PAGE} and {@code SLOT}), renumber the ids of that kind in all
- *       operations, and run the sequence again.
+ *   <li>Run the sequence three more times: with the processes renumbered, with the frames renumbered, and with the
+ *       swap slots renumbered.
  *   <li>Require the same result from each step.
  * </ol>
  *
@@ -46,7 +46,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class DeclaredSymmetryCheck {
     private static final int RUNS = 8;
 
-    /** How a message names each of the {@link IdKinds}. */
+    private static final int[] ID_KINDS = {IdKinds.MM, IdKinds.FRAME, IdKinds.SLOT};
+
+    /** How a message names each of the {@link #ID_KINDS}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
 
     private final ExplorationSettings settings;
@@ -75,7 +77,7 @@ final class DeclaredSymmetryCheck {
         for (int run = 0; run < RUNS; run++) {
             List<Op> ops = steps.drawSequence();
             List<RecordedStep> original = test.runAndRecord(/* prefix= */ List.of(), ops);
-            for (int kind = IdKinds.MM; kind <= IdKinds.SLOT; kind++) {
+            for (int kind : ID_KINDS) {
                 if (test.renumberingChangesDesignData(kind, ops, original)) {
                     stored.set(kind);
                 }
@@ -92,6 +94,7 @@ final class DeclaredSymmetryCheck {
         Kernel kernel = design.boot(bounds);
         // A Twin takes each step on both the specification and the design, and compares them.
         Twin twin = new Twin(bounds, kernel, settings.compare(), RunObserver.NONE);
+        // While the design is in the specification's state, the invariants would test only the specification.
         LiveRun run = new LiveRun(twin).skippingInvariantsWhileEqual();
         prefix.forEach(run::take);
         List<RecordedStep> recorded = new ArrayList<>();

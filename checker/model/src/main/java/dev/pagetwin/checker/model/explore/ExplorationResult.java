@@ -43,11 +43,12 @@ public record ExplorationResult(
         return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
     }
 
-    /** How a replay of {@link #failingSteps} must compare the design with the specification to show the failure. */
+    /** The comparison mode in which a replay of {@link #failingSteps} shows the failure. */
     public Compare compareForReplay() {
         SearchResult.Violation violation = outcome.violation();
-        // A replay sees a lack of progress only if it checks progress after each step.
-        return violation != null && violation.ofProgress() ? Compare.PROGRESS : settings.compare();
+        boolean isDeadlockOrLeak = violation != null && violation.ofProgress();
+        // A search finds deadlocks and leaks in every mode, but a replay looks for them only in the mode PROGRESS.
+        return isDeadlockOrLeak ? Compare.PROGRESS : settings.compare();
     }
 
     /** The depth of the deepest state. */
@@ -56,11 +57,12 @@ public record ExplorationResult(
         return outcome.levels().size() - 1;
     }
 
-    // ---- progress: from each state, the running calls can finish, and all memory can then be freed
+    // ---- progress, which means that there is no deadlock and no leak
 
     /**
-     * The number of states that have tested one half of progress. A state with a running call tests that its calls can
-     * finish. Any other state tests that all memory can be freed.
+     * The number of states that were checked for a property. Each state is checked for only one of the two: a state
+     * with work in progress for {@link Liveness#CALLS_FINISH}, and an idle state for {@link
+     * Liveness#TEARDOWN_FREES_ALL}.
      */
     public long statesThatTested(Liveness property) {
         return counter(CoverageCounters.indexOfProgressProperty(property));
@@ -104,7 +106,7 @@ public record ExplorationResult(
         return counter(CoverageCounters.IGNORED_FAILURES);
     }
 
-    /** The number of steps in which the design made a different choice than the reference implementation. */
+    /** The number of correct steps in which the design made another legal choice than pagetwin's own implementation. */
     public long stepsWithOtherChoice() {
         return counter(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
     }
@@ -132,8 +134,8 @@ public record ExplorationResult(
     }
 
     /**
-     * Whether the search has failed to test the preset's combination of features: it visited every state, and they
-     * never acted on the same page.
+     * Whether the preset has missed its purpose. For {@code swap+fork}, that is so if the search has visited every
+     * state, and swap and fork never acted on the same page.
      */
     public boolean featuresNeverTogether() {
         return isExhausted()
@@ -142,8 +144,8 @@ public record ExplorationResult(
     }
 
     /**
-     * A <em>widened</em> preset has been enlarged to reach a goal, such as two pages in swap, or three processes. This
-     * is the number of states that meet the goal.
+     * Some presets have a larger machine in order to reach a certain situation, such as two pages in swap. This is the
+     * number of states that are in that situation.
      */
     public long statesMeetingWideningGoal() {
         return counter(CoverageCounters.WIDENING_GOAL_MET);
@@ -164,8 +166,7 @@ public record ExplorationResult(
     // ---- coverage, by name
 
     /**
-     * Coverage counts by name: how often each precondition held, each race occurred, and each operation was rejected
-     * for each reason.
+     * The counts for all preconditions, races and rejections in one map. The methods below explain these three groups.
      */
     public Map<String, Long> coverageCounts() {
         return CoverageCounters.countsByName(outcome.counters());

@@ -15,17 +15,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param preset the size of the machine and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
  * @param compare how strictly the design is compared with the specification. In every mode, the search also looks for
- *     deadlocks and leaks. Usually a shortcut spares most states that test. {@link Compare#PROGRESS} tests every state,
- *     and so finds the shortest way to a deadlock or leak
+ *     deadlocks and leaks. {@link Compare#PROGRESS} looks for them in every state, and so finds the shortest way to
+ *     one. The other modes skip the states that the cheap {@link ProgressProof} covers
  * @param symmetry whether to use symmetry reduction, which merges states that differ only in the numbering of
  *     processes, frames and swap slots. This is sound only if the design does not depend on that numbering
  * @param depth the maximum number of steps, or {@link #NO_DEPTH_LIMIT}
  * @param maxStates once the breadth-first search has found more states than this, it does not go on to the next depth
  * @param wantedFailures selects the failures that end the search; the search ignores other failures, and does not go
  *     past them
- * @param trustsSpecification whether to save time by assuming that the specification's own states satisfy the
- *     invariants. The search then neither checks the invariants nor counts their coverage. If the design ever leaves
- *     the specification's states, the search starts again without this assumption
+ * @param trustsSpecification whether to skip the invariants, to save time. As long as the design does exactly what the
+ *     specification does, they would test only the specification. As soon as the design does anything else, the search
+ *     starts again with the invariants
  */
 public record ExplorationSettings(
         Preset preset,
@@ -50,32 +50,34 @@ public record ExplorationSettings(
      * </ul>
      */
     public static ExplorationSettings wholePreset(Preset preset, @Nullable Design design, boolean symmetry) {
-        boolean usesContpte = design != null && preset.bounds().cont() > 0;
-        boolean treatsFramesAlike = (design == null || design.treatsPagesOfBlockAlike()) && !namesFrames(preset);
-        boolean hasDynamicTagStorage = !preset.bounds().regions().isEmpty();
-        boolean framesMatterForTagStorage = hasDynamicTagStorage && !treatsFramesAlike;
         return new ExplorationSettings(
                 preset,
                 design,
                 Compare.STATE,
-                symmetry && !usesContpte && !framesMatterForTagStorage,
+                !frameNumbersMatter(preset, design) && symmetry,
                 NO_DEPTH_LIMIT,
                 /* maxStates= */ Long.MAX_VALUE,
                 /* wantedFailures= */ divergence -> true,
                 /* trustsSpecification= */ false);
     }
 
-    /**
-     * Whether the preset singles out a frame. {@link Preset#disabled} lists what the preset disables, and an entry such
-     * as {@code fault page=p1} disables an operation for only one frame.
-     */
-    private static boolean namesFrames(Preset preset) {
+    private static boolean frameNumbersMatter(Preset preset, @Nullable Design design) {
+        boolean usesContpte = design != null && preset.bounds().cont() > 0;
+        boolean designTellsFramesApart = design != null && !design.treatsPagesOfBlockAlike();
+        boolean framesAreToldApart = designTellsFramesApart || disablesOperationForOneFrame(preset);
+        boolean hasDynamicTagStorage = !preset.bounds().regions().isEmpty();
+        return usesContpte || (hasDynamicTagStorage && framesAreToldApart);
+    }
+
+    /** Whether {@link Preset#disabled} has an entry such as {@code fault page=p1}. */
+    private static boolean disablesOperationForOneFrame(Preset preset) {
         return preset.disabled().stream().anyMatch(entry -> entry.matches(".*=p\\d+"));
     }
 
-    /** A copy with another {@link #wantedFailures}. */
-    public ExplorationSettings onlyMatching(Predicate<Divergence> value) {
-        return new ExplorationSettings(preset, design, compare, symmetry, depth, maxStates, value, trustsSpecification);
+    /** A copy with other {@link #wantedFailures}. */
+    public ExplorationSettings onlyMatching(Predicate<Divergence> isWanted) {
+        return new ExplorationSettings(
+                preset, design, compare, symmetry, depth, maxStates, isWanted, trustsSpecification);
     }
 
     /** A copy with a depth limit. */

@@ -50,7 +50,10 @@ final class LocklessReaderCheck {
         loadedDesignState = kernel.saveDesignState();
     }
 
-    /** Begins a cache key for the step that has just run. What a reader sees depends on its writes and the design. */
+    /**
+     * Describes the step that has just run, for the cache: its hardware events, and the design's data before it. What
+     * a reader sees depends on these. Call this at once, because the next step overwrites the events.
+     */
     LongArrayList beginKeyOfLastStep() {
         LongArrayList key = new LongArrayList();
         quick.appendLastEventsToCacheKey(key);
@@ -61,18 +64,19 @@ final class LocklessReaderCheck {
     /**
      * Races each reader with the action, and reports any failure to the sink.
      *
-     * @param key the result of {@link #beginKeyOfLastStep} for this action. This method completes it
+     * @param key the result of {@link #beginKeyOfLastStep} for this action. The number of readers and the kind of
+     *     operation are appended to it
      */
     void check(int action, List<PteRace> readers, LongArrayList key, Sink sink) {
-        // The last word of the key combines the number of readers and the kind of operation.
-        key.add(Ops.KINDS.size() * readers.size() + actionTable.kind(action));
+        key.add(packIntoOneWord(readers.size(), actionTable.kind(action)));
         Integer cached = monitorsOfPassedSteps.get(key);
         if (cached != null) {
             CoverageCounters.countMonitors(cached, sink);
             return;
         }
         int appliedMonitors = runAtEachMoment(action, readers, sink);
-        if (appliedMonitors == QuickChecks.CHECK_FAILED) {
+        boolean hasFailed = appliedMonitors == QuickChecks.CHECK_FAILED;
+        if (hasFailed) {
             return;
         }
         if (monitorsOfPassedSteps.size() == MAX_CACHED_STEPS) {
@@ -82,22 +86,27 @@ final class LocklessReaderCheck {
         CoverageCounters.countMonitors(appliedMonitors, sink);
     }
 
-    /** Returns the bit mask of the monitors that applied to any run, or {@link QuickChecks#CHECK_FAILED} if a run failed. */
+    private static int packIntoOneWord(int readerCount, int operationKind) {
+        return readerCount * Ops.KINDS.size() + operationKind;
+    }
+
+    /** The bit mask of the monitors that applied to any run; {@link QuickChecks#CHECK_FAILED} if a run failed. */
     private int runAtEachMoment(int action, List<PteRace> readers, Sink sink) {
         int appliedMonitors = 0;
         boolean hasFailed = false;
         for (PteRace reader : readers) {
-            PteRace moment = RaceMoments.first(reader);
-            while (moment != null) {
-                QuickChecks.RacedStepResult run = runWithRace(action, moment);
-                if (run.appliedMonitors() == QuickChecks.CHECK_FAILED) {
+            PteRace timedRead = RaceMoments.first(reader);
+            while (timedRead != null) {
+                QuickChecks.RacedStepResult run = runWithRace(action, timedRead);
+                if (run.hasFailed()) {
                     hasFailed = true;
                     // The slow, full check describes the failure, and reports it.
                     judge.judgeInFull(action, sink);
                 } else {
                     appliedMonitors |= run.appliedMonitors();
                 }
-                moment = RaceMoments.next(moment, run.overlapped());
+                boolean accessWasDuringStep = run.overlapped();
+                timedRead = RaceMoments.next(timedRead, accessWasDuringStep);
             }
             loaded.endVariant();
             kernel.setMayHaveChanged(true);

@@ -35,9 +35,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class PairExpander extends MachineExpander {
     private final Design design;
+
+    /** The model kernel that runs the design. This handle saves and restores its state. */
     private final LoadedKernel kernel;
 
-    /** The checker's view of the kernel, through which steps are run and states are read. */
+    /** Another handle on the same kernel, which runs steps and reads the state in the specification's terms. */
     private final Implementation impl;
 
     private final QuickChecks quick;
@@ -95,17 +97,19 @@ final class PairExpander extends MachineExpander {
     /** Returns the invariants that the loaded state breaks, or null if there is nothing to report. */
     @Override
     public @Nullable String violation() {
-        boolean skipsInvariants = settings.trustsSpecification();
-        if (skipsInvariants) {
+        if (settings.trustsSpecification()) {
             return null;
         }
-        String violation = super.violation();
-        // If the design may make other choices than the specification, each state was already checked with the step
-        // that reached it. The invariants have then run above only to count their coverage.
-        return settings.compare().permitsDesignChoices() ? null : violation;
+        if (settings.compare().permitsDesignChoices()) {
+            // The judge has checked this state already, with the step that reached it. The invariants run again only
+            // because that counts their coverage.
+            super.violation();
+            return null;
+        }
+        return super.violation();
     }
 
-    /** @throws Unsupported if the design's state differs after it is saved and loaded */
+    /** @throws Unsupported if the design's methods {@code save} and {@code load} do not reproduce its state */
     @Override
     public void expand(Sink sink) {
         coverage.countState(loaded.machine(), sink);
@@ -128,8 +132,8 @@ final class PairExpander extends MachineExpander {
         progressProof.beginState(loaded.machine(), sink);
         findAndCheckRejections(sink);
         takeAllowedActions(sink);
-        // Usually one of the steps has brought the state closer to freeing all memory, which makes the check
-        // unnecessary.
+        // Most states need no check: one of their steps leads to a state with less left to finish or to free, and the
+        // search examines that state too. ProgressProof has the argument.
         if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
         }
@@ -141,8 +145,8 @@ final class PairExpander extends MachineExpander {
     /** Fills in {@link #rejections}, and checks that the implementation rejects the same operations. */
     private void findAndCheckRejections(Sink sink) {
         // For speed, all rejected operations run as one batch, and the kernel's state is checked only at the end.
-        boolean implementationRejectsToo = actionTable.implementationRejectsToo(quick, loaded.machine(), rejections);
-        if (!implementationRejectsToo || !kernel.isInLoadedState()) {
+        boolean rejectsAlike = actionTable.implementationRejectsToo(quick, loaded.machine(), /* reasons= */ rejections);
+        if (!rejectsAlike || !kernel.isInLoadedState()) {
             checkEachRejection(sink);
         }
     }
@@ -175,7 +179,6 @@ final class PairExpander extends MachineExpander {
 
     /** Takes each action that the specification allows, and counts the rejections of the others. */
     private void takeAllowedActions(Sink sink) {
-        // The kernel is in the loaded state, so the first step need not restore it.
         kernel.setMayHaveChanged(false);
         judge.beginState();
         for (int action = 0; action < rejections.length; action++) {

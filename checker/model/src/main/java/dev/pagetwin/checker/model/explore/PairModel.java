@@ -12,20 +12,22 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes an exhaustive search to the generic search engine, as a {@link Model} of states and actions. A state holds
- * the specification's state, and {@link SpecExpander} computes its successors. If the {@link ExplorationSettings} name
- * a design (an implementation under test), a state is a pair that also holds the implementation's state. {@link
- * PairExpander} then computes the successors.
+ * Describes an exhaustive search to the generic search engine, as a {@link Model} of states and actions. A state is a
+ * pair: a state of the specification, and a state of the design (the implementation under test). {@link PairExpander}
+ * computes its successors. If the {@link ExplorationSettings} name no design, the second half of the pair is missing,
+ * and {@link SpecExpander} computes the successors.
  *
  * <p>The engine knows an operation ({@link Op}) only by a number, its <em>action</em>.
  */
 public final class PairModel implements Model {
-    /**
-     * The capacity of {@link #checkedStates}: as many entries of 32 bytes as fit in a sixteenth of the heap, rounded
-     * down to a power of two, and at most 2^26.
-     */
+    private static final int BYTES_PER_CACHE_ENTRY = 32;
+
+    /** The cache {@link #checkedStates} may take a sixteenth of the heap. */
+    private static final long MAX_CACHE_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
+    /** The capacity of {@link #checkedStates}, which must be a power of two. */
     private static final int MAX_CHECKED_STATES =
-            (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
+            (int) Math.min(1 << 26, Long.highestOneBit(MAX_CACHE_BYTES / BYTES_PER_CACHE_ENTRY));
 
     private final ExplorationSettings settings;
     private final ActionTable actionTable;
@@ -92,6 +94,7 @@ public final class PairModel implements Model {
         return settings.maxStates();
     }
 
+    /** The engine recognises a visited state by a hash of 128 bits. */
     @Override
     public Keys keys() {
         return Keys.FINGERPRINT;

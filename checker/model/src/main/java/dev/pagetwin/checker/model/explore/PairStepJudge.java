@@ -11,8 +11,10 @@ import dev.pagetwin.checker.model.twin.StepChecker;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.op.Op;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -22,15 +24,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>The caller first tries {@link #emitIfQuickChecksPass}, which accepts nearly all steps cheaply.
- *   <li>Any other step goes to {@link #judgeInFull}, which describes the failure. But some searches allow
- *       <em>refinement</em>: the design may make a different choice than the specification, if that is safe. The full
- *       check may then accept the step after all.
+ *   <li>Any other step goes to {@link #judgeInFull}, which describes the failure. But some searches permit the design
+ *       to make another choice than the specification, if that is safe. The full check may then accept the step after
+ *       all.
  * </ol>
  */
 final class PairStepJudge {
     private final ExplorationSettings settings;
     private final Design design;
-    private final boolean allowsRefinement;
+    private final boolean permitsDesignChoices;
     private final ActionTable actionTable;
     private final LoadedState loaded;
     private final LoadedKernel kernel;
@@ -46,14 +48,17 @@ final class PairStepJudge {
     /** True as long as no step has changed the loaded state, or has failed the quick checks. */
     private boolean isStateStuck;
 
-    /** The successor in the specification that the quick checks have just failed to find in the kernel, or null. */
-    private @Nullable Machine mismatchedState;
+    /**
+     * If the quick checks have just refused a step because the kernel was not in the expected state: that state.
+     * Otherwise null. Only {@link #judgeInFull} reads this, to detect a design that is not deterministic.
+     */
+    private @Nullable Machine refusedSuccessor;
 
     /** @param search the parts of the search that this judge shares with its expander */
     PairStepJudge(PairSearchParts search, Design design, PairEmitter emitter) {
         this.settings = search.settings();
         this.design = design;
-        this.allowsRefinement = settings.compare().permitsDesignChoices();
+        this.permitsDesignChoices = settings.compare().permitsDesignChoices();
         this.actionTable = search.actionTable();
         this.loaded = search.loaded();
         this.kernel = search.kernel();
@@ -63,14 +68,15 @@ final class PairStepJudge {
         this.quick = search.quick();
         // Even with Compare.PROGRESS, this checker does not look for deadlocks. PairExpander does that once for each
         // state.
-        Compare compare = allowsRefinement ? Compare.REFINEMENT : Compare.STATE;
+        Compare compare = permitsDesignChoices ? Compare.REFINEMENT : Compare.STATE;
         this.checker = new StepChecker(search.impl(), compare, oracleOfChecker);
     }
 
     /** Emits the initial state without comparing the two models. A mismatch shows after the first step from it. */
     void emitInitialState(Machine spec, Snapshot snapshot, Sink sink) {
         emitter.encode(spec, snapshot);
-        emitter.emitAndCache(MachineExpander.ACTION_OF_INITIAL_STATE, emitter.lookUpInCache(), sink);
+        boolean isCached = emitter.lookUpInCache();
+        emitter.emitAndCache(MachineExpander.ACTION_OF_INITIAL_STATE, isCached, sink);
     }
 
     /** Call this before the first step from each state. The state counts as stuck until a step changes it. */
@@ -98,22 +104,47 @@ final class PairStepJudge {
         if (checksInvariants() && breaksInvariant(action, expected, sink)) {
             return false;
         }
-        Machine successor = withDirtyBitsOfKernel(expected.machine());
+        // Where several PTEs share a TLB entry, the design may mark more of them dirty than the specification does.
+        // The search then goes on from a state with those extra bits.
+        Machine successor = quick.withSpreadDirtyBits(expected.machine());
         if (successor == null) {
+            // The design has thrown.
             return false;
+        }
+        boolean hasExtraDirtyBits = successor != expected.machine();
+        if (hasExtraDirtyBits) {
+            restartSearchIfInvariantsAreSkipped();
         }
         Snapshot snapshot = kernel.currentSnapshot();
-        // Apart from the added dirty bits, the implementation must match the specification's own state.
-        boolean hasAddedDirtyBits = successor != expected.machine();
-        if (hasAddedDirtyBits && !quick.passesTolerantCheck(expected.machine())) {
+        // Apart from the extra bits, the implementation must match the specification's own state.
+        if (hasExtraDirtyBits && !quick.passesTolerantCheck(expected.machine())) {
             return false;
         }
+        return emitSelfLoopOrSuccessor(action, successor, snapshot, sink);
+    }
+
+    /**
+     * Like {@link #emitIfQuickChecksPass}, for a step with a race, which may have one of several outcomes.
+     *
+     * @param actual the implementation's result
+     */
+    boolean emitIfAnyOutcomePasses(int action, Result actual, List<Outcome> allowed, Sink sink) {
+        for (Outcome outcome : allowed) {
+            if (outcome.result().equals(actual) && emitIfQuickChecksPass(action, outcome, sink)) {
+                return true;
+            }
+            refusedSuccessor = null;
+        }
+        return false;
+    }
+
+    /** Returns false, and emits nothing, if the kernel is not in the state {@code successor}. */
+    private boolean emitSelfLoopOrSuccessor(int action, Machine successor, Snapshot snapshot, Sink sink) {
         boolean isKernelUnchanged = kernel.isLoadedSnapshot(snapshot);
         kernel.setMayHaveChanged(!isKernelUnchanged);
         // A snapshot omits the counters that the kernel keeps for speed, such as its number of PMD mappings. So these
         // need a check of their own.
         if (isKernelUnchanged && isLoadedMachine(successor) && quick.hasCorrectCounters()) {
-            // The action leads back to the loaded state, so there is no successor to emit.
             sink.selfLoop(action);
             return true;
         }
@@ -121,18 +152,6 @@ final class PairStepJudge {
             markStateNotStuck();
         }
         return emitIfStatesAgree(action, successor, snapshot, sink);
-    }
-
-    /**
-     * Where several PTEs share a TLB entry, the design may mark more of them dirty than the specification does. Returns
-     * {@code spec} with those bits added, or {@code spec} itself if there are none. Returns null if the design throws.
-     */
-    private @Nullable Machine withDirtyBitsOfKernel(Machine spec) {
-        Machine withDirtyBits = quick.withSpreadDirtyBits(spec);
-        if (withDirtyBits != null && withDirtyBits != spec) {
-            restartSearchIfInvariantsAreSkipped();
-        }
-        return withDirtyBits;
     }
 
     private boolean isLoadedMachine(Machine spec) {
@@ -153,7 +172,7 @@ final class PairStepJudge {
         boolean wasComparedBefore = emitter.lookUpInCache();
         boolean statesAgree = wasComparedBefore ? quick.hasCorrectCounters() : implementationMatches(spec);
         if (!statesAgree) {
-            mismatchedState = wasComparedBefore ? null : spec;
+            refusedSuccessor = wasComparedBefore ? null : spec;
             return false;
         }
         emitter.emitAndCache(action, wasComparedBefore, sink);
@@ -162,57 +181,68 @@ final class PairStepJudge {
 
     /** Whether the quick checks find the implementation in this state of the specification. */
     private boolean implementationMatches(Machine after) {
-        if (!allowsRefinement) {
-            // This comparison also checks the kernel's internal data structures.
+        if (!permitsDesignChoices) {
+            // The states must be equal, apart from differences that no program can see.
             return quick.passesTolerantCheck(after);
         }
-        // If refinement is allowed, only an exact match passes quickly. Any other state is left to judgeInFull.
+        // Any difference may be a choice of the design, which is for judgeInFull to decide.
         return checksInvariants() ? quick.passesExactCheckAndInvariants(after) : quick.passesExactCheck(after);
-    }
-
-    /** Call this before the quick checks try the same step against another of its allowed outcomes. */
-    void forgetMismatch() {
-        mismatchedState = null;
     }
 
     // ---- the full check
 
     /**
-     * Judges a step that the quick checks did not accept. If refinement allows the step, emits its successor and
-     * returns true. Otherwise reports the failure and returns false.
+     * Judges a step that the quick checks did not accept. If the step is a permitted choice of the design, emits its
+     * successor and returns true. Otherwise reports the failure and returns false.
      */
     boolean judgeInFull(int action, Sink sink) {
         restartSearchIfInvariantsAreSkipped();
-        Machine mismatched = mismatchedState;
-        forgetMismatch();
-        Op op = loaded.currentOp(action);
-        JudgedStep judged = allowsRefinement ? judgeRecordedResult(op) : runAgainAndJudge(op);
-        Divergence failure = judged.divergence();
-        if (failure != null) {
-            report(action, failure, sink);
-            kernel.restore();
-            return false;
+        Machine refused = refusedSuccessor;
+        refusedSuccessor = null;
+        boolean isCorrect = false;
+        if (permitsDesignChoices) {
+            isCorrect = acceptChoiceOrReport(action, refused, sink);
+        } else {
+            repeatAndReport(action, sink);
         }
-        if (!allowsRefinement) {
+        kernel.restore();
+        return isCorrect;
+    }
+
+    /** Without design choices, the step is known to be wrong. A second run describes the failure. */
+    private void repeatAndReport(int action, Sink sink) {
+        Op op = loaded.currentOp(action);
+        kernel.restore();
+        Divergence failure =
+                checker.step(op, loaded.machine(), loaded.successorDepth()).divergence();
+        if (failure == null) {
             // The step has failed in its first run and passed in its second, so the design is not deterministic.
             throw design.exceptionForUnrepeatedFailure();
         }
-        countAndEmitRefinement(action, judged, sink);
-        if (mismatched != null && implementationMatches(mismatched)) {
+        report(action, failure, sink);
+    }
+
+    /**
+     * With design choices, the step may be correct. It is judged from its recorded result, and not run again: a design
+     * that is not deterministic might pass a second run, and that would look like a permitted choice.
+     *
+     * @param refused the successor that the quick checks did not find in the kernel, or null
+     * @return whether the step is correct
+     */
+    private boolean acceptChoiceOrReport(int action, @Nullable Machine refused, Sink sink) {
+        Op op = loaded.currentOp(action);
+        JudgedStep judged = quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
+        Divergence failure = judged.divergence();
+        if (failure != null) {
+            report(action, failure, sink);
+            return false;
+        }
+        countAndEmitChoice(action, judged, sink);
+        if (refused != null && implementationMatches(refused)) {
             // The quick checks now accept what they refused: the design has given two answers in one state.
             throw design.exceptionForUnrepeatedFailure();
         }
-        kernel.restore();
         return true;
-    }
-
-    private JudgedStep judgeRecordedResult(Op op) {
-        return quick.judgeLastStep(checker, op, loaded.machine(), loaded.successorDepth());
-    }
-
-    private JudgedStep runAgainAndJudge(Op op) {
-        kernel.restore();
-        return checker.step(op, loaded.machine(), loaded.successorDepth());
     }
 
     /** Reports a failure, unless the search asks only for other failures. */
@@ -224,7 +254,7 @@ final class PairStepJudge {
         }
     }
 
-    private void countAndEmitRefinement(int action, JudgedStep step, Sink sink) {
+    private void countAndEmitChoice(int action, JudgedStep step, Sink sink) {
         // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the step.
         CoverageCounters.countMonitors(oracleOfChecker.appliedMonitors(), sink);
         // Unless the step had a race or an added allocation failure, it may help to prove that calls can finish.

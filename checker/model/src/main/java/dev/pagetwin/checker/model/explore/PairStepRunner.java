@@ -30,9 +30,6 @@ final class PairStepRunner {
     /** Whether the design may make another choice than the specification, if that choice is safe. */
     private final boolean permitsDesignChoices;
 
-    /** The number of allocations that the current action attempted when it was taken without a variant. */
-    private int allocationsOfAction;
-
     PairStepRunner(PairSearchParts search, PairStepJudge judge) {
         this.actionTable = search.actionTable();
         this.loaded = search.loaded();
@@ -52,36 +49,48 @@ final class PairStepRunner {
 
     /** Takes an action that the specification allows, and then each of its variants. */
     void takeWithAllVariants(int action, Sink sink) {
-        takeStep(action, sink);
+        int allocations = takeStep(action, sink);
         SavesTags save = actionTable.tagSaveWithInjectedFailure(action);
         if (save != null) {
-            takeWithEachAllocationFailing(action, save, sink);
+            takeWithEachAllocationFailing(action, save, allocations, sink);
         }
     }
 
-    /** Takes the action, or its current variant, and has it judged. Then takes it again with races, if it has any. */
-    private void takeStep(int action, Sink sink) {
+    /**
+     * Takes the action, or its current variant, and has it judged. Then takes it again with races, if it has any.
+     *
+     * @return the number of allocations that the implementation attempted in the run without a race
+     */
+    private int takeStep(int action, Sink sink) {
         kernel.prepareForStep();
         Op op = loaded.currentOp(action);
         Outcome expected = op.step(loaded.machine());
-        // Monitors are rules about a step's PTE writes and TLB flushes. The answer is CHECK_FAILED if the kernel
-        // breaks one or gives a wrong result. Otherwise it is a bit mask of the applied monitors, for coverage.
-        int appliedMonitors =
-                quick.runAndCheckEvents(actionTable.binding(action), op, loaded.machine(), expected.result());
-        if (!loaded.isTakingVariant()) {
-            allocationsOfAction = impl.allocationsOfLastStep();
-        }
-        // Find the races now, before further steps overwrite the record of this step.
+        int appliedMonitors = runOnKernel(action, op, expected.result());
+        // Read these now, before further runs overwrite the record of this one.
+        int allocations = impl.allocationsOfLastStep();
         RacedStepRunner.RacesOfStep races = racedSteps.racesOfLastStep();
+
         boolean isCorrect = judgeStep(action, expected, appliedMonitors, sink);
         if (isCorrect && races != null) {
             racedSteps.takeAll(action, races, sink);
         }
+        return allocations;
+    }
+
+    /**
+     * Runs an operation on the implementation. Checks its result, and the <em>monitors</em>: the rules about its PTE
+     * writes and TLB flushes.
+     *
+     * @return {@link QuickChecks#CHECK_FAILED} if a check fails; otherwise a bit mask of the monitors that have applied
+     */
+    private int runOnKernel(int action, Op op, Result expected) {
+        return quick.runAndCheckEvents(actionTable.binding(action), op, loaded.machine(), expected);
     }
 
     /** Emits the successor of the step that has just run, or reports its failure. Returns whether it was correct. */
     private boolean judgeStep(int action, Outcome expected, int appliedMonitors, Sink sink) {
-        if (appliedMonitors != QuickChecks.CHECK_FAILED && judge.emitIfQuickChecksPass(action, expected, sink)) {
+        boolean resultAndMonitorsPass = appliedMonitors != QuickChecks.CHECK_FAILED;
+        if (resultAndMonitorsPass && judge.emitIfQuickChecksPass(action, expected, sink)) {
             CoverageCounters.countMonitors(appliedMonitors, sink);
             progressProof.noteStep(loaded.machine(), action, expected.machine());
             return true;
@@ -91,15 +100,24 @@ final class PairStepRunner {
     }
 
     /**
-     * Repeats an operation that saves tags. In the action's own operation, {@code save}, all allocations fail. For each
-     * allocation number n that the operation reaches, there are two variants: all allocations from the nth on fail, or
-     * only the nth fails.
+     * Repeats an operation that saves tags, and lets its allocations fail in other patterns. For a design that always
+     * attempts three allocations, the patterns are these (x fails, . succeeds):
+     *
+     * <pre>
+     * nth   from the nth on   only the nth
+     * 1     xxx               x..
+     * 2     .xx               .x.
+     * 3     ..x               (the same)
+     * </pre>
+     *
+     * @param save the action's own operation, which the caller has taken already. Its pattern is {@code xxx}
+     * @param allocationsOfSave the number of allocations that {@code save} has attempted
      */
-    private void takeWithEachAllocationFailing(int action, SavesTags save, Sink sink) {
+    private void takeWithEachAllocationFailing(int action, SavesTags save, int allocationsOfSave, Sink sink) {
         for (int nth = 1; nth <= Op.Alloc.MAX_NTH; nth++) {
             Op failsFromNth = save.withTagalloc(Op.Alloc.failsFrom(nth));
-            int allocations =
-                    failsFromNth.equals(save) ? allocationsOfAction : countAllocationsOf(action, failsFromNth);
+            boolean isTakenAlready = failsFromNth.equals(save);
+            int allocations = isTakenAlready ? allocationsOfSave : countAllocationsOf(action, failsFromNth);
             if (allocations < nth) {
                 break;
             }
@@ -108,12 +126,11 @@ final class PairStepRunner {
             if (!permitsDesignChoices && succeedsInSpecification(failsFromNth)) {
                 break;
             }
-            // For nth == 1, failsFromNth is the action's own operation, which the caller has taken already.
-            if (nth > 1) {
+            if (!isTakenAlready) {
                 loaded.beginVariant(failsFromNth);
                 takeStep(action, sink);
             }
-            // The second variant differs from the first only if the design allocates again after the failure.
+            // "Only the nth" is a new pattern only if the design allocates again after the failure.
             if (allocations > nth) {
                 loaded.beginVariant(save.withTagalloc(Op.Alloc.failsAt(nth)));
                 takeStep(action, sink);
@@ -131,7 +148,7 @@ final class PairStepRunner {
         kernel.restore();
         kernel.setMayHaveChanged(true);
         Result expected = variant.step(loaded.machine()).result();
-        quick.runAndCheckEvents(actionTable.binding(action), variant, loaded.machine(), expected);
+        runOnKernel(action, variant, expected);
         return impl.allocationsOfLastStep();
     }
 }

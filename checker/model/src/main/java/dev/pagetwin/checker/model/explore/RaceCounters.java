@@ -23,8 +23,31 @@ final class RaceCounters {
     /** The kinds of call that a process can be in the middle of, such as a fork or a swap-in. */
     private static final List<Class<?>> CALLS = Arrays.asList(Call.class.getPermittedSubclasses());
 
-    /** The kinds of background work, in the same order as in {@link #count}. "A locked folio" means reclaim. */
-    private static final List<String> BACKGROUND_WORK = List.of("a locked folio", "migration", "writeback", "swapoff");
+    /** The kinds of work that the kernel does in the background. */
+    private enum BackgroundWork {
+        /** Reclaim shows in a state as the lock that it holds on a folio. */
+        RECLAIM("a locked folio"),
+        MIGRATION("migration"),
+        WRITEBACK("writeback"),
+        SWAPOFF("swapoff");
+
+        private final String nameInReports;
+
+        BackgroundWork(String nameInReports) {
+            this.nameInReports = nameInReports;
+        }
+
+        boolean isRunningIn(Machine m) {
+            return switch (this) {
+                case RECLAIM -> m.folios().any(folio -> folio.lock() == FolioLock.RECLAIM);
+                case MIGRATION -> m.folios().any(folio -> folio.lock() == FolioLock.MIGRATION);
+                case WRITEBACK -> m.folios().any(Folio::writeback);
+                case SWAPOFF -> m.swapoffRunning();
+            };
+        }
+    }
+
+    private static final BackgroundWork[] BACKGROUND_WORK = BackgroundWork.values();
 
     /** The name of each counter. */
     static final List<String> NAMES = names();
@@ -46,9 +69,9 @@ final class RaceCounters {
                 names.add(callName(first) + " with " + callName(second));
             }
         }
-        for (String work : BACKGROUND_WORK) {
+        for (BackgroundWork work : BACKGROUND_WORK) {
             for (int call = 0; call < CALLS.size(); call++) {
-                names.add(callName(call) + " with " + work);
+                names.add(callName(call) + " with " + work.nameInReports);
             }
         }
         return List.copyOf(names);
@@ -82,13 +105,8 @@ final class RaceCounters {
                 counter++;
             }
         }
-        boolean[] backgroundWork = {
-            m.folios().any(folio -> folio.lock() == FolioLock.RECLAIM),
-            m.folios().any(folio -> folio.lock() == FolioLock.MIGRATION),
-            m.folios().any(Folio::writeback),
-            m.swapoffRunning()
-        };
-        for (boolean isRunning : backgroundWork) {
+        for (BackgroundWork work : BACKGROUND_WORK) {
+            boolean isRunning = work.isRunningIn(m);
             for (int processes : processesInCall) {
                 if (isRunning && processes > 0) {
                     sink.count(counter);

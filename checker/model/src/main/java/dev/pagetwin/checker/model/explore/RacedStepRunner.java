@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.QuickChecks;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
@@ -52,10 +54,10 @@ final class RacedStepRunner {
     private final boolean presetHasRaces;
 
     /**
-     * Whether the search lets the kernel clear access flags (aging). If not, a racing load would have no flag to set,
-     * so loads are not tried.
+     * Whether racing loads are tried. A load only sets the access flag, so it matters only if the search lets the
+     * kernel clear that flag (aging).
      */
-    private final boolean loadsSetAccessFlag;
+    private final boolean triesLoads;
 
     RacedStepRunner(PairSearchParts search, PairStepJudge judge) {
         this.actionTable = search.actionTable();
@@ -66,7 +68,7 @@ final class RacedStepRunner {
         this.judge = judge;
         this.readerCheck = new LocklessReaderCheck(search, judge);
         this.presetHasRaces = search.settings().preset().hasRaces();
-        this.loadsSetAccessFlag = search.settings().preset().enablesPath("age");
+        this.triesLoads = search.settings().preset().enablesPath("age");
     }
 
     /** Call this before the first step from each state, while the kernel is still in the loaded state. */
@@ -101,7 +103,7 @@ final class RacedStepRunner {
             }
             if (race.access() == RacingAccess.GUP) {
                 readers.add(race);
-            } else if (race.access() == RacingAccess.STORE || loadsSetAccessFlag) {
+            } else if (race.access() == RacingAccess.STORE || triesLoads) {
                 takeAtEachMoment(action, race, sink);
             }
         }
@@ -114,25 +116,27 @@ final class RacedStepRunner {
      */
     private void takeAtEachMoment(int action, PteRace race, Sink sink) {
         Set<RaceEffect> seenEffects = new HashSet<>();
-        PteRace moment = RaceMoments.first(race);
-        while (moment != null) {
-            Raced op = new Raced(actionTable.op(action), moment);
+        PteRace timedRace = RaceMoments.first(race);
+        while (timedRace != null) {
+            Raced op = new Raced(actionTable.op(action), timedRace);
             loaded.beginVariant(op);
             kernel.restore();
             QuickChecks.RacedStepResult run = quick.runWithRace(op, loaded.machine());
             HardwareEvent.Marked update = run.hardwareUpdate();
-            if (run.appliedMonitors() == QuickChecks.CHECK_FAILED) {
+            if (run.hasFailed()) {
                 // The quick checks have found a problem. The slow, full check decides whether it is a failure.
                 judge.judgeInFull(action, sink);
             } else if (update != null) {
                 boolean isNewEffect = seenEffects.add(new RaceEffect(run.result(), update, kernel.currentSnapshot()));
                 if (isNewEffect) {
                     // The specification allows the access to come wholly before the step, or wholly after it.
-                    List<Outcome> allowed = race.outcomes(loaded.machine(), update.contiguous(), op::apply);
+                    Function<Machine, Outcome> stepWithoutRace = op::apply;
+                    List<Outcome> allowed = race.outcomes(loaded.machine(), update.contiguous(), stepWithoutRace);
                     emitMatchingOutcome(action, run, allowed, sink);
                 }
             }
-            moment = RaceMoments.next(moment, run.overlapped());
+            boolean accessWasDuringStep = run.overlapped();
+            timedRace = RaceMoments.next(timedRace, accessWasDuringStep);
         }
         loaded.endVariant();
         kernel.setMayHaveChanged(true);
@@ -140,14 +144,11 @@ final class RacedStepRunner {
 
     /** Emits the allowed outcome that the run has reached. If there is none, leaves the run to the full check. */
     private void emitMatchingOutcome(int action, QuickChecks.RacedStepResult run, List<Outcome> allowed, Sink sink) {
-        for (Outcome outcome : allowed) {
-            if (outcome.result().equals(run.result()) && judge.emitIfQuickChecksPass(action, outcome, sink)) {
-                // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the run.
-                CoverageCounters.countMonitors(run.appliedMonitors(), sink);
-                return;
-            }
-            judge.forgetMismatch();
+        if (judge.emitIfAnyOutcomePasses(action, run.result(), allowed, sink)) {
+            // For coverage, count the monitors (rules about PTE writes and TLB flushes) that applied to the run.
+            CoverageCounters.countMonitors(run.appliedMonitors(), sink);
+        } else {
+            judge.judgeInFull(action, sink);
         }
-        judge.judgeInFull(action, sink);
     }
 }

@@ -72,6 +72,7 @@ final class SpecExpander extends MachineExpander {
         }
     }
 
+    /** An operation that only observes the state never counts as a change, so it cannot make a state unstuck. */
     private boolean changesNothing(int action, Machine after) {
         return after == loaded.machine() || actionTable.onlyObserves(action) || after.equals(loaded.machine());
     }

@@ -17,10 +17,10 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An exhaustive search that checks the full specification against {@link TaggedSwap}, the <em>core</em> (small
- * specification) of tagged swap. The {@link SwapTable} lists, for each operation, the sequences of core steps that it
- * may stand for. Whenever the search takes an operation, a {@link SwapExplainer} must find a listed sequence that has
- * the same effect. An operation that fails must leave the core's state unchanged.
+ * An exhaustive search that ties the full specification to {@link TaggedSwap}, the <em>core</em> (small specification)
+ * of tagged swap: it checks that the two behave alike. The {@link SwapTable} lists, for each operation, the sequences
+ * of core steps that it may stand for. Whenever the search takes an operation, a {@link SwapExplainer} must find a
+ * listed sequence that has the same effect. An operation that fails must leave the core's state unchanged.
  *
  * <p>An <em>action</em> is the number of an operation with one choice of arguments.
  */
@@ -32,7 +32,7 @@ public final class SwapTieModel extends TieModel {
     private final List<String> counters = new ArrayList<>();
 
     /** For each action, the index in {@link #counters} of its first sequence. Its other sequences come right after. */
-    private final List<Integer> firstCounters = new ArrayList<>();
+    private final List<Integer> firstCounterOfAction = new ArrayList<>();
 
     /**
      * @param preset the size of the machine and the enabled operations
@@ -42,7 +42,7 @@ public final class SwapTieModel extends TieModel {
         super(
                 ExplorationSettings.wholePreset(preset, /* design= */ null, /* symmetry= */ true),
                 TaggedSwap.class,
-                SwapTable.covers(preset));
+                /* coversPreset= */ SwapTable.covers(preset));
         List<Op> ops =
                 IntStream.range(0, actionTable.size()).mapToObj(actionTable::op).toList();
         this.explainers = SwapExplainer.forOperations(ops, preset.bounds());
@@ -55,7 +55,7 @@ public final class SwapTieModel extends TieModel {
             if (!counters.containsAll(names)) {
                 counters.addAll(names);
             }
-            firstCounters.add(counters.indexOf(names.get(0)));
+            firstCounterOfAction.add(counters.indexOf(names.get(0)));
         }
     }
 
@@ -92,7 +92,10 @@ public final class SwapTieModel extends TieModel {
         @Override
         public @Nullable String violation() {
             TaggedSwap core = coreOf(loaded.machine());
-            return SwapStates.agreeOnSlots(loaded.machine(), core) ? coreInvariantViolation(core) : LEAVES_THE_CORE;
+            if (!SwapStates.agreeOnSlots(loaded.machine(), core)) {
+                return LEAVES_THE_CORE;
+            }
+            return coreInvariantViolation(core);
         }
 
         @Override
@@ -102,7 +105,7 @@ public final class SwapTieModel extends TieModel {
             }
             int sequence = explainers.get(action).explain(step, before, after);
             if (sequence != SwapExplainer.UNEXPLAINED) {
-                sink.count(firstCounters.get(action) + sequence);
+                sink.count(firstCounterOfAction.get(action) + sequence);
             }
             return sequence != SwapExplainer.UNEXPLAINED;
         }

@@ -85,17 +85,18 @@ public final class ContpteExplainer {
                     }
                 }
             }
+            // The kernel may have cleared or prepared PTE values that it never wrote. The core must drop them too.
             ContpteHeldValues.releaseAll(core, takenSteps);
             boolean isComplete = pendingWrites.isEmpty() && core.unflushed().isEmpty();
-            return isComplete && matchesAfterStores(translator.ptes());
+            return isComplete && takeStoresAndCompare(translator.ptes());
         } catch (StepDisabled forbidden) {
             return false;
         }
     }
 
     /**
-     * Translates a TLB flush. The core does not get the flush if it misses the TLB of some CPU or device (an
-     * {@link Agent}). The same holds for a flush in the middle of the kernel's loop over a folded block.
+     * Translates a TLB flush. Two kinds of flush do not count, and are ignored: one that misses the TLB of some CPU or
+     * device (an {@link Agent}), and one in the middle of the kernel's loop over a folded block.
      */
     private void flush(Flushed flush) {
         boolean reachesAllTlbs = flush.agents().size() == Agent.values().length;
@@ -123,7 +124,7 @@ public final class ContpteExplainer {
         }
         takeWrites(pendingWrites);
         pendingWrites.clear();
-        return matchesAfterStores(kernelPtes);
+        return takeStoresAndCompare(kernelPtes);
     }
 
     /**
@@ -184,7 +185,7 @@ public final class ContpteExplainer {
      * Compares the core's PTEs with the given PTEs of the kernel. Before that, the core takes a store for each dirty
      * bit that only the kernel has. So the kernel may have more dirty bits than the core, but not fewer.
      */
-    private boolean matchesAfterStores(Map<Address, Pte> ptes) {
+    private boolean takeStoresAndCompare(Map<Address, Pte> ptes) {
         ptes.forEach(this::storeIfDirty);
         for (Map.Entry<Address, Pte> entry : core.ptes().entrySet()) {
             Pte pte = entry.getValue();

@@ -112,6 +112,7 @@ public final class CoreRecords {
             }
             throw new IllegalStateException(method + " has thrown", e);
         } catch (IllegalAccessException e) {
+            // This cannot happen, because only public methods are called. The message says so.
             throw new IllegalStateException(method + " is public", e);
         }
     }

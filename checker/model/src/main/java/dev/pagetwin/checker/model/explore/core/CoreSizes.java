@@ -77,16 +77,21 @@ public final class CoreSizes {
         List<Integer> protections = List.of(0, 1);
         return new SizedCore(
                 "one block of two PTEs",
-                new ContpteBlocks(Set.copyOf(addresses), Map.of(), Map.of(), Set.of(), Set.of()),
+                new ContpteBlocks(
+                        Set.copyOf(addresses),
+                        /* ptes= */ Map.of(),
+                        /* held= */ Map.of(),
+                        /* unflushed= */ Set.of(),
+                        /* tlb= */ Set.of()),
                 CoreStep.withAllArguments(
                         ContpteBlocks.class,
                         Map.of(ContpteBlocks.Address.class, addresses, Page.class, pages, int.class, protections)));
     }
 
     /**
-     * {@link DynamicTagStorage} with seven frames. Frames 0 to 3 hold data. The other frames form two blocks of tag
-     * storage. The large block (frames 4 and 5) holds the tags of frames 0 and 1. The small block (frame 6) holds the
-     * tags of frames 2 and 3.
+     * {@link DynamicTagStorage} with four pages of data (frames 0 to 3) and two blocks of tag storage (frames 4 to 6).
+     * The large block (frames 4 and 5) holds the tags of frames 0 and 1. The small block (frame 6) holds the tags of
+     * frames 2 and 3.
      */
     private static SizedCore tagStorage() {
         List<Pfn> frames = Pfn.first(7);
@@ -105,7 +110,14 @@ public final class CoreSizes {
         return new SizedCore(
                 "four pages and two blocks",
                 new DynamicTagStorage(
-                        blockHoldingTags, enclosingBlock, Set.of(), Set.of(), Set.of(), Set.of(), Set.of(), Set.of()),
+                        blockHoldingTags,
+                        enclosingBlock,
+                        /* allocated= */ Set.of(),
+                        /* tagBlocks= */ Set.of(),
+                        /* reserving= */ Set.of(),
+                        /* reserved= */ Set.of(),
+                        /* tagged= */ Set.of(),
+                        /* parked= */ Set.of()),
                 CoreStep.withAllArguments(
                         DynamicTagStorage.class,
                         Map.of(Pfn.class, frames, Block.class, List.of(large, small), Set.class, folios)));
