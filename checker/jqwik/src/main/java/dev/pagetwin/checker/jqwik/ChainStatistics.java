@@ -182,7 +182,7 @@ final class ChainStatistics {
 
     /** The number of steps that have taken effect: they succeeded, or returned an error such as ENOMEM. */
     private static long effectiveSteps(Coverage.Counts counts) {
-        return counts.taken() + counts.failed();
+        return counts.completed() + counts.failed();
     }
 
     private static void collect(String operation, long times) {
@@ -258,7 +258,7 @@ final class ChainStatistics {
     private List<String> remarksForReview() {
         Coverage steps = stepsOfAllDesigns();
         List<String> remarks = new ArrayList<>(steps.reviewNotes());
-        List<String> operationsUnlikeReference = steps.differing();
+        List<String> operationsUnlikeReference = steps.operationsUnlikeReference();
         if (!requirements.designs().isEmpty() && !operationsUnlikeReference.isEmpty()) {
             remarks.add("chooses otherwise than the reference in " + Phrases.first(3, operationsUnlikeReference)
                     + ", see strict()");

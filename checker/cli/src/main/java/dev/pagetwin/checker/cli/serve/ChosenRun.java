@@ -128,7 +128,7 @@ final class ChosenRun {
     /** Returns a copy in which every kernel call in progress has been completed, except a swapoff. */
     ChosenRun withCallsFinished() {
         ChosenRun copy = copy();
-        Cleanup.of(copy.run).finishCalls();
+        Cleanup.withoutRandomChoices(copy.run).finishCalls();
         return copy;
     }
 

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.harm.Harm;
-import dev.pagetwin.checker.model.twin.harm.ImpactRun;
+import dev.pagetwin.checker.model.twin.harm.RunPastDivergence;
 import dev.pagetwin.checker.model.twin.harm.RiskReplay;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
@@ -92,7 +92,7 @@ public record Counterexample(
 
         /** Runs the counterexample and then {@code ops}, until the first harm. Returns null if no harm is found. */
         public static @Nullable Impact afterFurtherSteps(Counterexample cex, Design design, List<Op> ops) {
-            ImpactRun run = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+            RunPastDivergence run = RunPastDivergence.replayUntilHarm(cex.bounds(), design, cex.compare(), cex.ops());
             if (run == null) {
                 // The run was inconclusive.
                 return null;

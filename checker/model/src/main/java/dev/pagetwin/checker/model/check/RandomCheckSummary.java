@@ -50,7 +50,7 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
             skipReasons.addAll(report.replayed().skippedByReason().keySet());
         }
         // forReview() names the broken hardware rules that are no failure, but need review.
-        scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().forReview()))
+        scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
                 .add(Heading.NOT_TESTED, design.minorUntestedParts())
                 .add(Heading.NOT_TESTED, leftOut)
@@ -90,7 +90,7 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
      * allows.
      */
     private static List<String> notesOnOtherChoices(Coverage coverage) {
-        List<String> differing = coverage.differing();
+        List<String> differing = coverage.operationsUnlikeReference();
         return differing.isEmpty()
                 ? List.of()
                 : List.of(DesignCoverage.noteOnOtherChoices(Phrases.first(3, differing)));

@@ -14,7 +14,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.harm.ImpactRun;
+import dev.pagetwin.checker.model.twin.harm.RunPastDivergence;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -106,8 +106,8 @@ final class HarmSearch {
     }
 
     /** A run that has reached the wrong state, and can go on from there. Null if it cannot, as after a crash. */
-    private @Nullable ImpactRun replayCounterexample() {
-        return ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+    private @Nullable RunPastDivergence replayCounterexample() {
+        return RunPastDivergence.replayUntilHarm(cex.bounds(), design, cex.compare(), cex.ops());
     }
 
     /**
@@ -129,7 +129,7 @@ final class HarmSearch {
     /** Replays the counterexample, and then takes random steps until one does harm or there are no more. */
     private Continuation continueAtRandom(Generator.RandomRun randomSteps) {
         List<Op> ops = new ArrayList<>();
-        ImpactRun run = replayCounterexample();
+        RunPastDivergence run = replayCounterexample();
         if (run == null) {
             return new Continuation(ops, /* harms= */ false);
         }

@@ -39,7 +39,7 @@ final class BugReplayPlanner {
         MmId first = MmId.of(0);
         MmId survivor = run.machine().alive(first) ? first : null;
         // The steps begin in process 0, so the cleanup must keep that process if it is still alive.
-        Cleanup.of(run).appendWithSurvivor(survivor);
+        Cleanup.withoutRandomChoices(run).appendWithSurvivor(survivor);
         run.withRaces((op, before) -> withFirstTrylockFailing(op));
         ops.forEach(run::takeIfEnabled);
     }

@@ -51,7 +51,7 @@ public record CheckJson(
         Timing timing) {
     public static CheckJson of(CheckReport report) {
         Map<String, Long> blocks = new LinkedHashMap<>();
-        report.coverage().blocks().forEach((change, times) -> blocks.put(change.text(), times));
+        report.coverage().contpteBlockChanges().forEach((change, times) -> blocks.put(change.text(), times));
         CheckReport.Failure failure = report.failure();
         return new CheckJson(
                 "check",
@@ -110,7 +110,7 @@ public record CheckJson(
         static OperationJson of(OpKind kind, Coverage.Counts counts) {
             Map<String, Long> rejected = new LinkedHashMap<>();
             counts.rejected().forEach((reason, times) -> rejected.put(reason.text(), times));
-            return new OperationJson(kind.name(), counts.taken(), counts.failed(), rejected);
+            return new OperationJson(kind.name(), counts.completed(), counts.failed(), rejected);
         }
     }
 

@@ -113,7 +113,7 @@ public final class CheckText {
             Coverage.Counts counts = report.operationCounts(kind.name());
             table.row(
                     kind.name(),
-                    counts.taken(),
+                    counts.completed(),
                     counts.failed(),
                     counts.rejections(),
                     counts.rejected().size());
@@ -130,12 +130,12 @@ public final class CheckText {
 
     /** Counts each kind of change to a contpte block, such as folding. Adds nothing if no block was ever formed. */
     private void addContpteBlocks() {
-        if (report.coverage().blocks().isEmpty()) {
+        if (report.coverage().contpteBlockChanges().isEmpty()) {
             return;
         }
         Table table = new Table("contpte block", ">times");
         for (BlockChange change : BlockChange.values()) {
-            table.row(change.text(), report.coverage().blocks().getOrDefault(change, 0L));
+            table.row(change.text(), report.coverage().contpteBlockChanges().getOrDefault(change, 0L));
         }
         addTable(table);
     }

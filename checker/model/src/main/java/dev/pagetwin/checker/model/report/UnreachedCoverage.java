@@ -114,7 +114,7 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
      */
     private boolean hasRun(String operation) {
         Coverage.Counts counts = coverage.operations().getOrDefault(operation, new Coverage.Counts());
-        return counts.taken() + counts.failed() > 0;
+        return counts.completed() + counts.failed() > 0;
     }
 
     private boolean includesAllPresets() {

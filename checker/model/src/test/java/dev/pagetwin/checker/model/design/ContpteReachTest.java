@@ -228,7 +228,7 @@ class ContpteReachTest {
         Twin twin = new Twin(bounds, Designs.reference(), Compare.STATE, seen);
         ops.forEach(op -> assertThat(twin.step(op)).as("%s", op).isNull());
         twin.reportCoverage();
-        assertThat(seen.blocks())
+        assertThat(seen.contpteBlockChanges())
                 .containsKeys(
                         BlockChange.INSTALLED_CONT,
                         BlockChange.MOVED_CONT,

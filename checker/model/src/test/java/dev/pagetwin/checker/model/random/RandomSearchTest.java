@@ -41,7 +41,7 @@ class RandomSearchTest {
         Coverage total = search.coverage();
         assertThat(total.operations())
                 .allSatisfy((name, counts) ->
-                        assertThat(counts.taken() + counts.failed()).as(name).isPositive());
+                        assertThat(counts.completed() + counts.failed()).as(name).isPositive());
         assertThat(total.preconditions())
                 .allSatisfy((name, reached) -> assertThat(reached).as(name).isPositive());
     }

@@ -63,7 +63,7 @@ public final class ActivityRun {
         this.random = random;
         this.bounds = run.machine().bounds();
         this.activities = new Activities(bounds);
-        this.cleanup = Cleanup.of(run);
+        this.cleanup = Cleanup.withoutRandomChoices(run);
         this.failuresPerFourSaves = random.pick(List.of(0, 0, 2, 4));
         Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
     }

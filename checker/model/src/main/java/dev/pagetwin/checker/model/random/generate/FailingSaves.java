@@ -128,7 +128,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
             return 0;
         }
         Activities activities = new Activities(preset.bounds());
-        Cleanup cleanup = Cleanup.of(run);
+        Cleanup cleanup = Cleanup.withoutRandomChoices(run);
         // Comparing the design's whole state with the specification's is slow. Do that only during the swap-out.
         run.compareEvery(NEVER);
         run.takeIfEnabled(activities.processActivities().mmap(MM, /* mte= */ false));

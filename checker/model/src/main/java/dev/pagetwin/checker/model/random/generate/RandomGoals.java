@@ -298,7 +298,7 @@ final class RandomGoals extends KernelGoals {
 
     /** Picks the process with which a walk over a folio's mappings begins. */
     @Override
-    protected int firstMappingProcess(int processes) {
+    protected int firstProcessOfRmapWalk(int processes) {
         return random.nextInt(processes);
     }
 

@@ -172,7 +172,7 @@ final class BulkMix {
         RandomBulkCalls bulkCalls = new RandomBulkCalls(bounds, RandomBulkCalls.ArgumentPool.anywhere(bounds), random);
         Generator.RandomRun singleSteps =
                 new Generator(SuiteRuns.presetWithAllOperations("bulk-mix", bounds)).randomRun(seedOfSingleSteps);
-        Cleanup cleanup = Cleanup.of(run);
+        Cleanup cleanup = Cleanup.withoutRandomChoices(run);
         // With the strictest comparison, also test that the implementation rejects what the specification rejects.
         boolean testsRejections = run.twin().comparison() == Compare.STATE;
         for (int round = 0; round < ROUNDS; round++) {

@@ -102,7 +102,7 @@ final class LargeFolioMix {
         Bounds bounds = run.machine().bounds();
         this.run = run;
         this.random = random;
-        this.cleanup = Cleanup.of(run);
+        this.cleanup = Cleanup.withoutRandomChoices(run);
         this.goals = new KernelGoals(bounds, run::allows);
         this.randomSteps =
                 new Generator(SuiteRuns.presetWithAllOperations("large-folios", bounds)).randomRun(random.nextLong());

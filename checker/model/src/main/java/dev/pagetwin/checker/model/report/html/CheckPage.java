@@ -53,10 +53,10 @@ public final class CheckPage {
         List<List<String>> rows = new ArrayList<>();
         Ops.KINDS.forEach(kind -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(kind.name(), new Coverage.Counts());
-            timesRun.put(kind.name(), counts.taken() + counts.failed());
+            timesRun.put(kind.name(), counts.completed() + counts.failed());
             rows.add(List.of(
                     kind.name(),
-                    Plots.withCommas(counts.taken()),
+                    Plots.withCommas(counts.completed()),
                     Plots.withCommas(counts.failed()),
                     Plots.withCommas(counts.rejections())));
         });

@@ -40,7 +40,7 @@ public final class Cleanup {
     private static final Predicate<Op> NEVER_STOP = op -> false;
 
     private final LiveRun run;
-    private final CallsToCompletion calls;
+    private final WholeCallRunner calls;
     private final PageDiscarder discarder;
     private final PageReadBack pageReadBack;
     private final TagStorageReuse tagStorageReuse;
@@ -48,14 +48,14 @@ public final class Cleanup {
     /** @param goals finds the steps for tasks such as "finish all calls", and chooses the frames and slots for them */
     public Cleanup(LiveRun run, KernelGoals goals) {
         this.run = run;
-        this.calls = new CallsToCompletion(run, goals);
+        this.calls = new WholeCallRunner(run, goals);
         this.discarder = new PageDiscarder(run, goals, calls);
         this.pageReadBack = new PageReadBack(run, goals, calls, discarder);
         this.tagStorageReuse = new TagStorageReuse(run, goals, calls, discarder);
     }
 
     /** A cleanup that makes no random choice, so that the same steps always get the same verdict. */
-    public static Cleanup of(LiveRun run) {
+    public static Cleanup withoutRandomChoices(LiveRun run) {
         return new Cleanup(run, new KernelGoals(run.machine().bounds(), run::allows));
     }
 
@@ -65,7 +65,7 @@ public final class Cleanup {
      * @throws IllegalStateException as {@link #appendReadBackAndTeardown} does
      */
     public static void appendTo(LiveRun run) {
-        of(run).appendReadBackAndTeardown();
+        withoutRandomChoices(run).appendReadBackAndTeardown();
     }
 
     /**

@@ -44,16 +44,16 @@ final class FinishingSteps {
     private FinishingSteps() {}
 
     /** The next step of any call, or else of any locked folio; null if there is none. */
-    static @Nullable Op ofAnyWork(StepChooser chooser, Machine m) {
+    static @Nullable Op nextStepOfAnyWork(StepChooser chooser, Machine m) {
         for (MmId mm : m.bounds().mmIds()) {
-            Op op = ofCall(chooser, m, mm);
+            Op op = nextStepOfCall(chooser, m, mm);
             if (op != null) {
                 return op;
             }
         }
         for (Pfn head : m.folios().keys()) {
             boolean isLockedOrUnderWriteback = Finishing.isBusy(m.folio(head));
-            Op op = isLockedOrUnderWriteback ? ofFolio(chooser, m, head) : null;
+            Op op = isLockedOrUnderWriteback ? nextStepOfFolio(chooser, m, head) : null;
             if (op != null) {
                 return op;
             }
@@ -62,7 +62,7 @@ final class FinishingSteps {
     }
 
     /** The next step of a process's call, or null. The call is given up only if nothing else is possible. */
-    static @Nullable Op ofCall(StepChooser chooser, Machine m, MmId mm) {
+    static @Nullable Op nextStepOfCall(StepChooser chooser, Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
             return null;
         }
@@ -157,7 +157,7 @@ final class FinishingSteps {
     }
 
     /** The next step towards unlocking a folio, or null. */
-    static @Nullable Op ofFolio(StepChooser chooser, Machine m, Pfn head) {
+    static @Nullable Op nextStepOfFolio(StepChooser chooser, Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
             // The folio is not migrating, so reclaim has it. End the writeback, or put the folio back on the LRU.
             return chooser.firstPossible(

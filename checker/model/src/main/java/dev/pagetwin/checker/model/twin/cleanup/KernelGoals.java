@@ -79,7 +79,7 @@ public class KernelGoals extends StepChooser {
         Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
             boolean hasVma = m.alive(mm) && m.mm(mm).vmas().has(va);
-            boolean needsFault = hasVma && !isEnabled(m, access);
+            boolean needsFault = hasVma && !isAcceptedBySpecification(m, access);
             return needsFault ? stepTowardsAccess(m, mm, va, write) : null;
         };
     }
@@ -88,7 +88,7 @@ public class KernelGoals extends StepChooser {
         // If a call holds the mmap lock of the process, continue that call first.
         Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : faultStep(m, mm, va, write);
         // If the process has to wait, finish the work of others that blocks it.
-        return ownStep == null ? FinishingSteps.ofAnyWork(this, m) : ownStep;
+        return ownStep == null ? FinishingSteps.nextStepOfAnyWork(this, m) : ownStep;
     }
 
     /** The step that begins the page fault of an access, or null if it has to wait. */
@@ -136,7 +136,7 @@ public class KernelGoals extends StepChooser {
 
     /** Writes a folio to swap, and frees it. */
     public Goal swapOut(Pfn page) {
-        return m -> m.free(page) ? null : SwapSteps.ofSwapOut(this, m, m.head(page));
+        return m -> m.free(page) ? null : SwapSteps.nextStepOfSwapOut(this, m, m.head(page));
     }
 
     /**
@@ -157,12 +157,12 @@ public class KernelGoals extends StepChooser {
 
     /** Brings the page at an address back from swap, as {@code try_to_unuse} does during swapoff. */
     public Goal unuse(MmId mm, Va va) {
-        return m -> SwapSteps.ofUnuse(this, m, mm, va);
+        return m -> SwapSteps.nextStepOfUnuse(this, m, mm, va);
     }
 
     /** Brings back all pages of the device that is in swapoff, and ends the swapoff. No call may be in progress. */
     public Goal finishSwapoff() {
-        return m -> SwapSteps.ofSwapoff(this, m);
+        return m -> SwapSteps.nextStepOfSwapoff(this, m);
     }
 
     /** The swap slot of the private or shmem page at an address, or null if the page is not in swap. */
@@ -198,7 +198,7 @@ public class KernelGoals extends StepChooser {
 
     /** Finishes every call, and unlocks every folio. A running swapoff is left running. */
     public Goal finishAllWork() {
-        return m -> FinishingSteps.ofAnyWork(this, m);
+        return m -> FinishingSteps.nextStepOfAnyWork(this, m);
     }
 
     /** Ends the call of one process. */
@@ -208,11 +208,11 @@ public class KernelGoals extends StepChooser {
 
     /** The next step of a process's call, or null. */
     protected final @Nullable Op callStep(Machine m, MmId mm) {
-        return FinishingSteps.ofCall(this, m, mm);
+        return FinishingSteps.nextStepOfCall(this, m, mm);
     }
 
     /** The next step towards unlocking a folio, or null. */
     protected final @Nullable Op stepTowardsUnlocking(Machine m, Pfn head) {
-        return FinishingSteps.ofFolio(this, m, head);
+        return FinishingSteps.nextStepOfFolio(this, m, head);
     }
 }

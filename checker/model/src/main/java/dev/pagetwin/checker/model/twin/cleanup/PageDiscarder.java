@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.cleanup;
 
-import static dev.pagetwin.checker.model.twin.cleanup.CallsToCompletion.ONE_PAGE;
+import static dev.pagetwin.checker.model.twin.cleanup.WholeCallRunner.ONE_PAGE;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.id.Advice;
@@ -16,9 +16,9 @@ import dev.pagetwin.spec.state.Va;
 final class PageDiscarder {
     private final LiveRun run;
     private final KernelGoals goals;
-    private final CallsToCompletion calls;
+    private final WholeCallRunner calls;
 
-    PageDiscarder(LiveRun run, KernelGoals goals, CallsToCompletion calls) {
+    PageDiscarder(LiveRun run, KernelGoals goals, WholeCallRunner calls) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.cleanup;
 
-import static dev.pagetwin.checker.model.twin.cleanup.CallsToCompletion.ONE_PAGE;
+import static dev.pagetwin.checker.model.twin.cleanup.WholeCallRunner.ONE_PAGE;
 
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -45,11 +45,11 @@ final class PageReadBack {
     private final KernelGoals goals;
 
     /** Makes whole system calls, each of which takes several steps. */
-    private final CallsToCompletion calls;
+    private final WholeCallRunner calls;
 
     private final PageDiscarder discarder;
 
-    PageReadBack(LiveRun run, KernelGoals goals, CallsToCompletion calls, PageDiscarder discarder) {
+    PageReadBack(LiveRun run, KernelGoals goals, WholeCallRunner calls, PageDiscarder discarder) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;

@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * excluded that kind of step from the test.
  *
  * <p>Where the kernel has a choice, this class always chooses the same way. Random tests vary the choices by overriding
- * {@link #batchesPtes}, {@link #bypassesSwapCache} and {@link #firstMappingProcess}.
+ * {@link #batchesPtes}, {@link #bypassesSwapCache} and {@link #firstProcessOfRmapWalk}.
  */
 public abstract class StepChooser {
     /** The order of a single page. */
@@ -56,14 +56,14 @@ public abstract class StepChooser {
     }
 
     /** The index of the process with which a reverse map walk begins, from 0 to {@code processes - 1}. */
-    protected int firstMappingProcess(int processes) {
+    protected int firstProcessOfRmapWalk(int processes) {
         return 0;
     }
 
     /** The first of the steps that is possible, or null. */
     protected final @Nullable Op firstPossible(Machine m, Op... steps) {
         for (Op op : steps) {
-            if (isEnabled(m, op) && allowedByUser.test(op)) {
+            if (isAcceptedBySpecification(m, op) && allowedByUser.test(op)) {
                 return op;
             }
         }
@@ -71,7 +71,7 @@ public abstract class StepChooser {
     }
 
     /** Whether the specification accepts the step. Its guard returns the reason for a rejection, or null. */
-    static boolean isEnabled(Machine m, Op op) {
+    static boolean isAcceptedBySpecification(Machine m, Op op) {
         return op.guard(m) == null;
     }
 
@@ -90,7 +90,7 @@ public abstract class StepChooser {
      */
     protected final @Nullable Op firstPossibleAtMappings(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
         List<MmId> mms = m.mms().keys();
-        int firstMm = firstMappingProcess(mms.size());
+        int firstMm = firstProcessOfRmapWalk(mms.size());
         for (int i = 0; i < mms.size(); i++) {
             MmId mm = mms.get((firstMm + i) % mms.size());
             Mm addressSpace = m.mm(mm);

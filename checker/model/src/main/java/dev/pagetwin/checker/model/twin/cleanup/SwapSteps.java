@@ -41,7 +41,7 @@ final class SwapSteps {
      * model records who holds a folio's lock: {@code PAGEOUT} for the swap-out of a shmem folio, and {@code RECLAIM}
      * for that of an anonymous folio.
      */
-    static @Nullable Op ofSwapOut(StepChooser chooser, Machine m, Pfn head) {
+    static @Nullable Op nextStepOfSwapOut(StepChooser chooser, Machine m, Pfn head) {
         Folio folio = m.folio(head);
         if (folio.lock() == FolioLock.PAGEOUT) {
             Op unmap = chooser.firstPossibleAtMappings(m, head, Pageout.Unmap::new);
@@ -73,7 +73,7 @@ final class SwapSteps {
     }
 
     /** The next step by which a swapoff brings back the page at an address, or null. */
-    static @Nullable Op ofUnuse(StepChooser chooser, Machine m, MmId mm, Va va) {
+    static @Nullable Op nextStepOfUnuse(StepChooser chooser, Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return null;
         }
@@ -94,7 +94,7 @@ final class SwapSteps {
      * The next step of a running swapoff, or null. The swapoff first empties each slot of its device, and then takes a
      * step to finish.
      */
-    static @Nullable Op ofSwapoff(StepChooser chooser, Machine m) {
+    static @Nullable Op nextStepOfSwapoff(StepChooser chooser, Machine m) {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean needsEmptying = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
                     && m.slot(slot).state() != SlotState.FREE;

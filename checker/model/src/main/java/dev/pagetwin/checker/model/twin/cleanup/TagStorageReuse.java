@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.cleanup;
 
-import static dev.pagetwin.checker.model.twin.cleanup.CallsToCompletion.ONE_PAGE;
+import static dev.pagetwin.checker.model.twin.cleanup.WholeCallRunner.ONE_PAGE;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.id.Prot;
@@ -32,11 +32,11 @@ final class TagStorageReuse {
     private final KernelGoals goals;
 
     /** Runs a system call or page fault to its end. */
-    private final CallsToCompletion calls;
+    private final WholeCallRunner calls;
 
     private final PageDiscarder discarder;
 
-    TagStorageReuse(LiveRun run, KernelGoals goals, CallsToCompletion calls, PageDiscarder discarder) {
+    TagStorageReuse(LiveRun run, KernelGoals goals, WholeCallRunner calls, PageDiscarder discarder) {
         this.run = run;
         this.goals = goals;
         this.calls = calls;

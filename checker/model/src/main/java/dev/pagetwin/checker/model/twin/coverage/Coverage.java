@@ -71,7 +71,7 @@ public final class Coverage implements RunObserver, Serializable {
         private long failed;
         private final TreeMap<Rejection, Long> rejected = new TreeMap<>();
 
-        public long taken() {
+        public long completed() {
             return completed;
         }
 
@@ -147,18 +147,18 @@ public final class Coverage implements RunObserver, Serializable {
         monitorsForReview.add(monitor);
     }
 
-    /** A note for the user about each monitor in {@link #forReview()}. */
+    /** A note for the user about each monitor in {@link #monitorsForReview()}. */
     public List<String> reviewNotes() {
         return monitorsForReview.stream().map(HardwareRules::reviewNote).toList();
     }
 
     /** The names of the violated monitors that are only warnings. */
-    public List<String> forReview() {
+    public List<String> monitorsForReview() {
         return List.copyOf(monitorsForReview);
     }
 
     /** The operations in which the design made another legal choice than the reference, sorted. */
-    public List<String> differing() {
+    public List<String> operationsUnlikeReference() {
         return List.copyOf(operationsUnlikeReference);
     }
 
@@ -201,7 +201,7 @@ public final class Coverage implements RunObserver, Serializable {
     }
 
     /** How often contpte blocks changed in each way; empty if no block was ever formed. */
-    public Map<BlockChange, Long> blocks() {
+    public Map<BlockChange, Long> contpteBlockChanges() {
         return contpteBlockChanges;
     }
 

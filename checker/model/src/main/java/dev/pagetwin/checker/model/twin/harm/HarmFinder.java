@@ -122,7 +122,7 @@ final class HarmFinder {
                 Pte.Present entry = mm.present(va);
                 if (entry != null && entry.tagged() != mm.vmas().at(va).mte()) {
                     String effect = entry.tagged() ? "tag-checked without PROT_MTE" : "no longer tag-checked";
-                    return Harms.disagreement("accesses by ", id, " to ", va, " are ", effect);
+                    return Harms.describeHarm("accesses by ", id, " to ", va, " are ", effect);
                 }
             }
         }

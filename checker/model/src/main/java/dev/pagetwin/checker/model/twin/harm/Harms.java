@@ -11,7 +11,7 @@ final class Harms {
 
     /** A livelock: the step is retried from an unchanged state. */
     static Harm livelock(String step) {
-        return disagreement(step, " retries forever");
+        return describeHarm(step, " retries forever");
     }
 
     /**
@@ -25,16 +25,16 @@ final class Harms {
 
     /** A wrong value returned to user space. */
     static Harm wrongResult(String call, String expected, String answer) {
-        return disagreement(call, " should return ", expected, ", but returns ", answer);
+        return describeHarm(call, " should return ", expected, ", but returns ", answer);
     }
 
     /** A step has taken a page away, although someone else still holds a reference to it. */
     static Harm stolenPage(String step) {
-        return disagreement(step, " takes away a page that is still referenced");
+        return describeHarm(step, " takes away a page that is still referenced");
     }
 
     /** A harm with the property {@link #AGREEMENT}. The words and ids of {@code phrase} are joined to a sentence. */
-    static Harm.Event disagreement(Object... phrase) {
+    static Harm.Event describeHarm(Object... phrase) {
         return Harm.Event.of(AGREEMENT, phrase);
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import static dev.pagetwin.checker.model.twin.harm.Harms.disagreement;
+import static dev.pagetwin.checker.model.twin.harm.Harms.describeHarm;
 
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks.Place;
@@ -78,20 +78,20 @@ final class RiskFinder {
         if (expected.mms().has(id)) {
             Mm requested = expected.mm(id);
             if (!requested.vmas().has(va)) {
-                return disagreement(id, " has a VMA at ", va, " that it did not request");
+                return describeHarm(id, " has a VMA at ", va, " that it did not request");
             }
             if (requested.vmas().at(va).mte() && !vma.mte()) {
-                return disagreement("accesses by ", id, " to ", va, " are no longer tag-checked");
+                return describeHarm("accesses by ", id, " to ", va, " are no longer tag-checked");
             }
         }
         // An mlocked page that was already in swap before the step may stay there. Only a new swap-out is wrong.
         boolean wasPresent = before.mms().has(id) && before.mm(id).present(va) != null;
         if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
-            return disagreement(id, " has mlocked ", va, ", but it is swapped out");
+            return describeHarm(id, " has mlocked ", va, ", but it is swapped out");
         }
         // A call that holds the mmap lock may have changed the VMA, but not yet its PTEs.
         if (!actual.mmapLocked(id) && pte instanceof Pte.Mapped entry && permitsMore(entry, vma)) {
-            return disagreement(id, " has a PTE at ", va, " that permits more than its VMA");
+            return describeHarm(id, " has a PTE at ", va, " that permits more than its VMA");
         }
         return null;
     }
@@ -120,8 +120,8 @@ final class RiskFinder {
         boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
                 && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
         return wasStoredByProcess
-                ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
-                : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");
+                ? describeHarm("the content that ", id, " stored at ", va, " is wrongly marked clean")
+                : describeHarm("the content of ", id, " at ", va, " is wrongly marked clean");
     }
 
     private static boolean isWronglyClean(MmId id, Va va, Machine expected, Machine actual) {
@@ -168,17 +168,17 @@ final class RiskFinder {
             if (folio == null) {
                 // No folio starts at this frame. That is a risk only if the frame is free, not if it is a tail page.
                 if (actual.free(page)) {
-                    return disagreement("page frame ", page, " is freed while still in use");
+                    return describeHarm("page frame ", page, " is freed while still in use");
                 }
                 continue;
             }
             boolean isLeftLocked =
                     noCallInProgress && folio.locked() && !expected.folio(page).locked();
             if (isLeftLocked) {
-                return disagreement("page frame ", page, " is never unlocked").withConsequence("its waiters hang");
+                return describeHarm("page frame ", page, " is never unlocked").withConsequence("its waiters hang");
             }
             if (isDirty(expected, page) && !isDirty(actual, page)) {
-                return disagreement("page frame ", page, " is wrongly marked clean")
+                return describeHarm("page frame ", page, " is wrongly marked clean")
                         .withConsequence("reclaim may discard its content");
             }
         }

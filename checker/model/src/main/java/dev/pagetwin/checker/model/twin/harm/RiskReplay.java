@@ -38,7 +38,7 @@ public final class RiskReplay {
      * @param compare how strictly the failed run has compared the two sides
      */
     public static @Nullable Harm findRisk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        LiveRun run = ImpactRun.startReplay(bounds, design, compare, ops.size());
+        LiveRun run = RunPastDivergence.startReplay(bounds, design, compare, ops.size());
         Twin twin = run.twin();
         StoreHistory stores = new StoreHistory();
         List<Machine> statesBeforeSteps = new ArrayList<>();

@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The search may be <em>inconclusive</em>: the implementation crashes, its state is too corrupt to read, or it is
  * unclear what user space has stored. The methods of this class then return null.
  */
-public final class ImpactRun {
+public final class RunPastDivergence {
     private final Implementation impl;
 
     /** Which process has stored what. This only serves to word the report. */
@@ -43,7 +43,7 @@ public final class ImpactRun {
     /** The user-visible effect of the last step, or null if it has none. */
     private @Nullable Harm harm;
 
-    private ImpactRun(Implementation impl, StoreHistory stores, StepImpact atDivergence) {
+    private RunPastDivergence(Implementation impl, StoreHistory stores, StepImpact atDivergence) {
         this.impl = impl;
         this.stores = stores;
         this.machine = atDivergence.state();
@@ -58,7 +58,7 @@ public final class ImpactRun {
      * @param design the implementation's code for managing tags
      * @param compare how strictly the failed run has compared the two sides
      */
-    public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+    public static @Nullable RunPastDivergence replayUntilHarm(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = startReplay(bounds, design, compare, ops.size());
         Twin twin = run.twin();
         StoreHistory stores = new StoreHistory();
@@ -74,7 +74,7 @@ public final class ImpactRun {
                 if (impact == null) {
                     return null;
                 }
-                return new ImpactRun(twin.implementation(), stores, impact).continueUntilHarm(remaining);
+                return new RunPastDivergence(twin.implementation(), stores, impact).continueUntilHarm(remaining);
             }
         }
         return null;
@@ -108,7 +108,7 @@ public final class ImpactRun {
     }
 
     /** Takes steps until one does harm or none is left. Returns this run, or null if it has become inconclusive. */
-    private @Nullable ImpactRun continueUntilHarm(Iterator<Op> steps) {
+    private @Nullable RunPastDivergence continueUntilHarm(Iterator<Op> steps) {
         while (harm == null && steps.hasNext()) {
             boolean isInconclusive = step(steps.next()) == null;
             if (isInconclusive) {

@@ -7,7 +7,7 @@ import dev.pagetwin.spec.op.Op;
  * Makes whole system calls for the {@link Cleanup}, which reads back and frees all memory at the end of a test run. The
  * model splits a call into several steps: this class takes the first step, and then all that follow.
  */
-final class CallsToCompletion {
+final class WholeCallRunner {
     /** The length of a range that is a single page. */
     static final int ONE_PAGE = 1;
 
@@ -15,7 +15,7 @@ final class CallsToCompletion {
     /** Finds the steps for a task such as "finish all calls" or "swap this page out". */
     private final KernelGoals goals;
 
-    CallsToCompletion(LiveRun run, KernelGoals goals) {
+    WholeCallRunner(LiveRun run, KernelGoals goals) {
         this.run = run;
         this.goals = goals;
     }
