@@ -132,7 +132,7 @@ class ReferenceSearchTest {
     void eachPartHasAProperty() {
         assertThat(Stream.of(getClass().getDeclaredMethods())
                         .filter(method -> method.isAnnotationPresent(Property.class))
-                        .map(method -> OpKind.kebab(method.getName()).replace('-', ' ')))
+                        .map(method -> OpKind.toKebabCase(method.getName()).replace('-', ' ')))
                 .containsExactlyInAnyOrderElementsOf(
                         Stream.of(SuitePart.values()).map(SuitePart::text).toList());
     }

@@ -64,7 +64,7 @@ final class PresetSearcher {
         }
         ExplorationSettings forThisBugOnly = searchSettings(bug.design(), bug.preset())
                 .withCompare(bug.compare())
-                .onlyMatching(bug::isShownBy);
+                .withWantedFailures(bug::isShownBy);
         return searchExhaustively(forThisBugOnly, bug);
     }
 

@@ -139,7 +139,7 @@ public final class Finishing {
         m.mms().forEach((id, mm) -> {
             Call call = mm.call();
             if (call != null) {
-                work.add(id + " " + OpKind.kebab(call.getClass().getSimpleName()));
+                work.add(id + " " + OpKind.toKebabCase(call.getClass().getSimpleName()));
             }
         });
         m.folios().forEach((page, folio) -> {

@@ -43,13 +43,13 @@ public final class OpKind {
     OpKind(Class<? extends Op> type) {
         this.type = type;
         Class<?> outer = type.getEnclosingClass();
-        this.path = kebab((outer == null ? type : outer).getSimpleName());
-        this.name = outer == null ? path : path + "." + kebab(type.getSimpleName());
+        this.path = toKebabCase((outer == null ? type : outer).getSimpleName());
+        this.name = outer == null ? path : path + "." + toKebabCase(type.getSimpleName());
         this.args = Arrays.stream(type.getRecordComponents()).map(Arg::new).toList();
     }
 
     /** Converts a Java name to kebab case. */
-    public static String kebab(String name) {
+    public static String toKebabCase(String name) {
         return WORD_BOUNDARY.matcher(name).replaceAll("-").toLowerCase(Locale.ROOT);
     }
 

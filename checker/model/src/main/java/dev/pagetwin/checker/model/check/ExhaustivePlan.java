@@ -65,7 +65,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
                 .withDepthLimit(check.depth())
                 .withMaxStates(check.maxStates());
         SeededBug bug = onlyBugToReport();
-        return bug == null ? settings : settings.onlyMatching(bug::isShownBy);
+        return bug == null ? settings : settings.withWantedFailures(bug::isShownBy);
     }
 
     /**

@@ -75,7 +75,7 @@ public final class ShortestRunProof {
         Preset preset = hasRace ? presetToSearch() : presetToSearch().withoutRaces();
         return ExplorationSettings.wholePreset(preset, design, isSymmetryReductionSafe)
                 .withCompare(cex.compare())
-                .onlyMatching(identity::matches)
+                .withWantedFailures(identity::matches)
                 .withDepthLimit(maxSteps);
     }
 

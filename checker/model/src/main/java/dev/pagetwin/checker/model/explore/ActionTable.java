@@ -85,7 +85,7 @@ final class ActionTable {
      * @param reasons the output: for each action, the ordinal of the reason for its rejection, or {@link
      *     QuickChecks#NOT_REJECTED} if it is allowed. Incomplete if this method returns false
      */
-    boolean implementationRejectsToo(QuickChecks quick, Machine spec, int[] reasons) {
+    boolean findAndCompareRejections(QuickChecks quick, Machine spec, int[] reasons) {
         return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
     }
 

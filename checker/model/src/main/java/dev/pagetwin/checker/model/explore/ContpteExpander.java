@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.explore.core.ContpteExplainer;
-import dev.pagetwin.checker.model.explore.core.ContpteStates;
-import dev.pagetwin.checker.model.explore.core.ContpteStates.TrackedBit;
+import dev.pagetwin.checker.model.explore.core.ContpteTranslator;
+import dev.pagetwin.checker.model.explore.core.ContpteTranslator.TrackedBit;
 import dev.pagetwin.checker.model.explore.engine.Fingerprint;
 import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Design;
@@ -52,7 +52,7 @@ final class ContpteExpander extends MachineExpander {
      * @param translator converts the kernel's page tables to the core's types
      * @param ptes the valid PTEs of the loaded state, so converted
      */
-    private record CoreView(ContpteStates translator, Map<Address, Pte> ptes) {}
+    private record CoreView(ContpteTranslator translator, Map<Address, Pte> ptes) {}
 
     /** The effects of one run with a race. Of several runs with equal effects, only the first is checked. */
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
@@ -74,7 +74,7 @@ final class ContpteExpander extends MachineExpander {
      * Convert the kernel's page tables to the core's types. Hardware sets two bits in a PTE, dirty and young, but the
      * core has only one such bit. So everything is checked twice, with one translator for each bit.
      */
-    private final List<ContpteStates> translators = new ArrayList<>();
+    private final List<ContpteTranslator> translators = new ArrayList<>();
 
     /** The loaded state according to each of the {@link #translators}. */
     private final List<CoreView> loadedViews = new ArrayList<>();
@@ -93,7 +93,7 @@ final class ContpteExpander extends MachineExpander {
         this.bootSnapshot = kernel.snapshot();
         this.loadedSnapshot = bootSnapshot;
         for (TrackedBit bit : TrackedBit.values()) {
-            translators.add(new ContpteStates(bounds, kernel.view(), bit));
+            translators.add(new ContpteTranslator(bounds, kernel.view(), bit));
         }
     }
 
@@ -109,7 +109,7 @@ final class ContpteExpander extends MachineExpander {
         // The superclass's field "loaded" holds the same state in the specification's types.
         loaded.setMachine(impl.readState(bootMachine));
         loadedViews.clear();
-        for (ContpteStates translator : translators) {
+        for (ContpteTranslator translator : translators) {
             loadedViews.add(new CoreView(translator, translator.ptes()));
         }
     }
@@ -124,7 +124,7 @@ final class ContpteExpander extends MachineExpander {
     /** Always null: this search does not look for deadlocks or leaks. */
     @Override
     @Nullable
-    Stall stall() {
+    Stall findStall() {
         return null;
     }
 
@@ -207,7 +207,7 @@ final class ContpteExpander extends MachineExpander {
                     loaded.currentOp(action),
                     nameOfCoreStep -> incrementCounter(nameOfCoreStep, sink));
             if (!explainer.explains(impl.events())) {
-                sink.violatingTransition(action, TieModel.LEAVES_THE_CORE);
+                sink.violatingTransition(action, TieModel.CORE_MISMATCH_MESSAGE);
                 return;
             }
         }

@@ -64,7 +64,7 @@ public record ExplorationResult(
      * with work in progress for {@link Liveness#CALLS_FINISH}, and an idle state for {@link
      * Liveness#TEARDOWN_FREES_ALL}.
      */
-    public long statesThatTested(Liveness property) {
+    public long statesCheckedFor(Liveness property) {
         return counter(CoverageCounters.indexOfProgressProperty(property));
     }
 

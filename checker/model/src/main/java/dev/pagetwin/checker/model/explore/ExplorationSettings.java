@@ -75,7 +75,7 @@ public record ExplorationSettings(
     }
 
     /** A copy with other {@link #wantedFailures}. */
-    public ExplorationSettings onlyMatching(Predicate<Divergence> isWanted) {
+    public ExplorationSettings withWantedFailures(Predicate<Divergence> isWanted) {
         return new ExplorationSettings(
                 preset, design, compare, symmetry, depth, maxStates, isWanted, trustsSpecification);
     }

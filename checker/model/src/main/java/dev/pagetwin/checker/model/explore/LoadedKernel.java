@@ -48,7 +48,7 @@ final class LoadedKernel {
         mayHaveChanged = true;
     }
 
-    void setMayHaveChanged(boolean value) {
+    void setNeedsRestore(boolean value) {
         mayHaveChanged = value;
     }
 

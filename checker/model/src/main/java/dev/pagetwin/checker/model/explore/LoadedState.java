@@ -67,7 +67,7 @@ final class LoadedState {
     }
 
     /** Call this before emitting the initial state, so that {@link #successorDepth} gives 0 for that state. */
-    void moveBeforeInitialState() {
+    void prepareForInitialState() {
         depth = DEPTH_BEFORE_INITIAL_STATE;
     }
 

@@ -54,7 +54,7 @@ final class LocklessReaderCheck {
      * Describes the step that has just run, for the cache: its hardware events, and the design's data before it. What
      * a reader sees depends on these. Call this at once, because the next step overwrites the events.
      */
-    LongArrayList beginKeyOfLastStep() {
+    LongArrayList cacheKeyOfLastStep() {
         LongArrayList key = new LongArrayList();
         quick.appendLastEventsToCacheKey(key);
         key.addAll(loadedDesignState);
@@ -64,7 +64,7 @@ final class LocklessReaderCheck {
     /**
      * Races each reader with the action, and reports any failure to the sink.
      *
-     * @param key the result of {@link #beginKeyOfLastStep} for this action. The number of readers and the kind of
+     * @param key the result of {@link #cacheKeyOfLastStep} for this action. The number of readers and the kind of
      *     operation are appended to it
      */
     void check(int action, List<PteRace> readers, LongArrayList key, Sink sink) {
@@ -109,7 +109,7 @@ final class LocklessReaderCheck {
                 timedRead = RaceMoments.next(timedRead, accessWasDuringStep);
             }
             loaded.endVariant();
-            kernel.setMayHaveChanged(true);
+            kernel.setNeedsRestore(true);
         }
         return hasFailed ? QuickChecks.CHECK_FAILED : appliedMonitors;
     }

@@ -55,12 +55,12 @@ abstract class MachineExpander implements Expander {
     }
 
     /** Searches for progress from the loaded state. Returns null on success, and otherwise describes the problem. */
-    abstract @Nullable Stall stall();
+    abstract @Nullable Stall findStall();
 
     /** Checks that the loaded state can make progress, and reports the result to the sink. */
     final void checkProgress(Sink sink) {
         sink.count(CoverageCounters.PROGRESS_SEARCHED);
-        Stall stall = stall();
+        Stall stall = findStall();
         if (stall == null) {
             return;
         }

@@ -84,7 +84,7 @@ final class PairExpander extends MachineExpander {
 
     @Override
     public void emitInitialStates(Sink sink) {
-        loaded.moveBeforeInitialState();
+        loaded.prepareForInitialState();
         judge.emitInitialState(bootMachine, kernel.restoreBootState(), sink);
     }
 
@@ -145,7 +145,7 @@ final class PairExpander extends MachineExpander {
     /** Fills in {@link #rejections}, and checks that the implementation rejects the same operations. */
     private void findAndCheckRejections(Sink sink) {
         // For speed, all rejected operations run as one batch, and the kernel's state is checked only at the end.
-        boolean rejectsAlike = actionTable.implementationRejectsToo(quick, loaded.machine(), /* reasons= */ rejections);
+        boolean rejectsAlike = actionTable.findAndCompareRejections(quick, loaded.machine(), /* reasons= */ rejections);
         if (!rejectsAlike || !kernel.isInLoadedState()) {
             checkEachRejection(sink);
         }
@@ -179,7 +179,7 @@ final class PairExpander extends MachineExpander {
 
     /** Takes each action that the specification allows, and counts the rejections of the others. */
     private void takeAllowedActions(Sink sink) {
-        kernel.setMayHaveChanged(false);
+        kernel.setNeedsRestore(false);
         judge.beginState();
         for (int action = 0; action < rejections.length; action++) {
             if (rejections[action] == QuickChecks.NOT_REJECTED) {
@@ -208,7 +208,7 @@ final class PairExpander extends MachineExpander {
     /** Says why the implementation cannot make progress from the loaded state; null if it can. */
     @Override
     @Nullable
-    Stall stall() {
+    Stall findStall() {
         kernel.restore();
         return impl.findStall();
     }

@@ -53,6 +53,6 @@ public record PairModelSource(
                 unused -> true,
                 /* trustsSpecification= */ false);
         String bug = bugId;
-        return bug == null ? unbounded : unbounded.onlyMatching(DesignName.requireSeededBug(bug)::isShownBy);
+        return bug == null ? unbounded : unbounded.withWantedFailures(DesignName.requireSeededBug(bug)::isShownBy);
     }
 }

@@ -141,10 +141,10 @@ final class PairStepJudge {
     /** Returns false, and emits nothing, if the kernel is not in the state {@code successor}. */
     private boolean emitSelfLoopOrSuccessor(int action, Machine successor, Snapshot snapshot, Sink sink) {
         boolean isKernelUnchanged = kernel.isLoadedSnapshot(snapshot);
-        kernel.setMayHaveChanged(!isKernelUnchanged);
+        kernel.setNeedsRestore(!isKernelUnchanged);
         // A snapshot omits the counters that the kernel keeps for speed, such as its number of PMD mappings. So these
         // need a check of their own.
-        if (isKernelUnchanged && isLoadedMachine(successor) && quick.hasCorrectCounters()) {
+        if (isKernelUnchanged && isLoadedMachine(successor) && quick.hasCorrectKernelCounters()) {
             sink.selfLoop(action);
             return true;
         }
@@ -170,7 +170,7 @@ final class PairStepJudge {
     private boolean emitIfStatesAgree(int action, Machine spec, Snapshot snapshot, Sink sink) {
         emitter.encode(spec, snapshot);
         boolean wasComparedBefore = emitter.lookUpInCache();
-        boolean statesAgree = wasComparedBefore ? quick.hasCorrectCounters() : implementationMatches(spec);
+        boolean statesAgree = wasComparedBefore ? quick.hasCorrectKernelCounters() : implementationMatches(spec);
         if (!statesAgree) {
             refusedSuccessor = wasComparedBefore ? null : spec;
             return false;

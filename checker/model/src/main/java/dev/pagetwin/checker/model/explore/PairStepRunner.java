@@ -146,7 +146,7 @@ final class PairStepRunner {
     /** Runs a variant of the action on the implementation, only to count the allocations that it attempts. */
     private int countAllocationsOf(int action, Op variant) {
         kernel.restore();
-        kernel.setMayHaveChanged(true);
+        kernel.setNeedsRestore(true);
         Result expected = variant.step(loaded.machine()).result();
         runOnKernel(action, variant, expected);
         return impl.allocationsOfLastStep();

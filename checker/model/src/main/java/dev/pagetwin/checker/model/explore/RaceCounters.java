@@ -78,7 +78,7 @@ final class RaceCounters {
     }
 
     private static String callName(int call) {
-        return OpKind.kebab(CALLS.get(call).getSimpleName());
+        return OpKind.toKebabCase(CALLS.get(call).getSimpleName());
     }
 
     /** Counts the races that are under way in a state. */

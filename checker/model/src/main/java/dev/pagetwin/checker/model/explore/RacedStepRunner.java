@@ -91,7 +91,7 @@ final class RacedStepRunner {
         if (races.isEmpty()) {
             return null;
         }
-        return new RacesOfStep(races, readerCheck.beginKeyOfLastStep());
+        return new RacesOfStep(races, readerCheck.cacheKeyOfLastStep());
     }
 
     /** Takes the action with each race at each moment. */
@@ -139,7 +139,7 @@ final class RacedStepRunner {
             timedRace = RaceMoments.next(timedRace, accessWasDuringStep);
         }
         loaded.endVariant();
-        kernel.setMayHaveChanged(true);
+        kernel.setNeedsRestore(true);
     }
 
     /** Emits the allowed outcome that the run has reached. If there is none, leaves the run to the full check. */

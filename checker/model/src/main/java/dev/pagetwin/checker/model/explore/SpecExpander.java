@@ -33,13 +33,13 @@ final class SpecExpander extends MachineExpander {
     /** Says why the loaded state cannot make progress; null if it can. */
     @Override
     @Nullable
-    Stall stall() {
+    Stall findStall() {
         return liveness.findStall(loaded.machine());
     }
 
     @Override
     public void emitInitialStates(Sink sink) {
-        loaded.moveBeforeInitialState();
+        loaded.prepareForInitialState();
         emitSpecification(
                 ACTION_OF_INITIAL_STATE, Machine.boot(settings.preset().bounds()), sink);
     }

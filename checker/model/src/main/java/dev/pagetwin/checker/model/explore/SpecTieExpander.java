@@ -47,7 +47,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
 
     /** Always null: this search does not look for deadlocks or leaks. */
     @Override
-    final @Nullable Stall stall() {
+    final @Nullable Stall findStall() {
         return null;
     }
 
@@ -69,7 +69,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
             if (isExplained(action, step, before, after, sink)) {
                 emitSpecification(action, step.after(), sink);
             } else {
-                sink.violatingTransition(action, TieModel.LEAVES_THE_CORE);
+                sink.violatingTransition(action, TieModel.CORE_MISMATCH_MESSAGE);
             }
         }
     }

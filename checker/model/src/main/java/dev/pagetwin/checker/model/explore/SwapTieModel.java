@@ -93,7 +93,7 @@ public final class SwapTieModel extends TieModel {
         public @Nullable String violation() {
             TaggedSwap core = coreOf(loaded.machine());
             if (!SwapStates.agreeOnSlots(loaded.machine(), core)) {
-                return LEAVES_THE_CORE;
+                return CORE_MISMATCH_MESSAGE;
             }
             return coreInvariantViolation(core);
         }

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public abstract class TieModel implements Model {
     /** The failure message for an operation that no steps of the core can match. */
-    static final String LEAVES_THE_CORE = "does not follow the core";
+    static final String CORE_MISMATCH_MESSAGE = "does not follow the core";
 
     private static final int CACHED_STATES = 1 << 18;
 

@@ -115,8 +115,8 @@ record ExploreJson(
                     row.stuckStates(),
                     new ProgressJson(
                             row.provesProgress(),
-                            row.statesThatTested(Liveness.CALLS_FINISH),
-                            row.statesThatTested(Liveness.TEARDOWN_FREES_ALL),
+                            row.statesCheckedFor(Liveness.CALLS_FINISH),
+                            row.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL),
                             row.statesWithProgressSearch(),
                             row.statesWithProgressUndecided()),
                     row.ignoredFailures(),

@@ -66,10 +66,10 @@ final class ExploreText {
         if (!proven.isEmpty()) {
             // A busy state has work in progress, and an idle state has none.
             long busy = proven.stream()
-                    .mapToLong(row -> row.statesThatTested(Liveness.CALLS_FINISH))
+                    .mapToLong(row -> row.statesCheckedFor(Liveness.CALLS_FINISH))
                     .sum();
             long idle = proven.stream()
-                    .mapToLong(row -> row.statesThatTested(Liveness.TEARDOWN_FREES_ALL))
+                    .mapToLong(row -> row.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL))
                     .sum();
             lines.add("progress: calls can finish from " + Phrases.count(busy, "busy state")
                     + ", and teardown frees all memory from " + Phrases.count(idle, "idle state")

@@ -246,7 +246,7 @@ public final class QuickChecks {
      * needs this even in a state that it has checked before: it recognises states by their snapshots, and a snapshot
      * omits these counters.
      */
-    public boolean hasCorrectCounters() {
+    public boolean hasCorrectKernelCounters() {
         try {
             kernel.checkCounts();
             return true;

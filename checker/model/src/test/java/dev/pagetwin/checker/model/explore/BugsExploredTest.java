@@ -54,7 +54,7 @@ class BugsExploredTest {
                         races ? preset(bug) : preset(bug).withoutRaces(),
                         bug.design(),
                         bug.design().addsOnlyTagsPerSlot())
-                .onlyMatching(bug::isShownBy)
+                .withWantedFailures(bug::isShownBy)
                 .withDepthLimit(steps);
         List<Op> failing = Exploration.run(question, Options.defaults()).failingSteps();
         assertThat(failing).as(bug.id()).isNotNull().hasSize(steps);
@@ -66,7 +66,7 @@ class BugsExploredTest {
         for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
             ExplorationSettings off = ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ false)
-                    .onlyMatching(bug::isShownBy);
+                    .withWantedFailures(bug::isShownBy);
             assertThat(Exploration.run(off, Options.defaults()).failingSteps())
                     .as(id)
                     .hasSize(bug.shortest());
@@ -87,7 +87,7 @@ class BugsExploredTest {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
         List<Op> failing = Objects.requireNonNull(Exploration.run(
                         ExplorationSettings.wholePreset(preset(bug), bug.design(), /* symmetry= */ true)
-                                .onlyMatching(bug::isShownBy),
+                                .withWantedFailures(bug::isShownBy),
                         Options.defaults())
                 .failingSteps());
         Counterexample shortest =

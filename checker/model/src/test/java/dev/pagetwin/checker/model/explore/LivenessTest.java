@@ -92,10 +92,10 @@ class LivenessTest {
             ExplorationResult result =
                     explore(ExplorationSettings.wholePreset(only(2, 1, BEGUN), design, /* symmetry= */ true));
             assertThat(result.provesProgress()).isTrue();
-            assertThat(result.statesThatTested(Liveness.CALLS_FINISH))
+            assertThat(result.statesCheckedFor(Liveness.CALLS_FINISH))
                     .isPositive()
-                    .isEqualTo(result.outcome().distinct() - result.statesThatTested(Liveness.TEARDOWN_FREES_ALL));
-            assertThat(result.statesThatTested(Liveness.TEARDOWN_FREES_ALL)).isPositive();
+                    .isEqualTo(result.outcome().distinct() - result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL));
+            assertThat(result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL)).isPositive();
         }
     }
 
@@ -180,7 +180,7 @@ class LivenessTest {
     void descentAndSymmetryAgreeWithACheckOfEveryState(SeededBug bug) throws IOException {
         Preset preset = Presets.get(bug.preset());
         ExplorationSettings reduced = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ true)
-                .onlyMatching(bug::isShownBy)
+                .withWantedFailures(bug::isShownBy)
                 .withDepthLimit(bug.shortest() + 4);
         List<Op> trace = explore(reduced).failingSteps();
         assertThat(bug.isShownBy(Run.of(preset.bounds(), bug.design(), Compare.PROGRESS, trace)
@@ -191,7 +191,7 @@ class LivenessTest {
 
         ExplorationSettings full = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ false)
                 .withCompare(Compare.PROGRESS)
-                .onlyMatching(bug::isShownBy)
+                .withWantedFailures(bug::isShownBy)
                 .withDepthLimit(trace.size());
         // The committed file may be shorter, by steps that the preset disables.
         assertThat(explore(full).failingSteps()).hasSizeBetween(bug.shortest(), trace.size());

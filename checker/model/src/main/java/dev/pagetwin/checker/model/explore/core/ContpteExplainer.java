@@ -40,7 +40,7 @@ public final class ContpteExplainer {
     }
 
     /** Translates the kernel's addresses and PTEs into those of the core. */
-    private final ContpteStates translator;
+    private final ContpteTranslator translator;
 
     private final ContpteBlocks core;
 
@@ -60,7 +60,7 @@ public final class ContpteExplainer {
      * @param before the valid PTEs before the operation
      * @param takenSteps is given the name of each step
      */
-    public ContpteExplainer(ContpteStates translator, Map<Address, Pte> before, Op op, Consumer<String> takenSteps) {
+    public ContpteExplainer(ContpteTranslator translator, Map<Address, Pte> before, Op op, Consumer<String> takenSteps) {
         this.translator = translator;
         this.core = translator.coreWith(before);
         this.mayClean = translator.mayClean(op);

@@ -56,7 +56,7 @@ public record InFlight(String name, Predicate<Machine> test) {
         List<InFlight> kinds = new ArrayList<>();
         for (Class<?> callType : Call.class.getPermittedSubclasses()) {
             // For example, Call.SwappingIn gets the name "swapping-in".
-            String name = OpKind.kebab(callType.getSimpleName());
+            String name = OpKind.toKebabCase(callType.getSimpleName());
             kinds.add(new InFlight(name, m -> m.mms().any(mm -> callType.isInstance(mm.call()))));
         }
         for (FolioLock lock : FolioLock.values()) {

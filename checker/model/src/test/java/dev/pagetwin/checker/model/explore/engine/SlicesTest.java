@@ -286,7 +286,7 @@ class SlicesTest {
         SeededBug bug = SeededBugs.named("migration-waits-for-swap-fault");
         Model model = new PairModel(
                 ExplorationSettings.wholePreset(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
-                        .onlyMatching(bug::isShownBy)
+                        .withWantedFailures(bug::isShownBy)
                         .withDepthLimit(bug.shortest() + 4));
         SearchResult result = sliced(model, 7);
         assertThat(result.violation().ofProgress()).isTrue();

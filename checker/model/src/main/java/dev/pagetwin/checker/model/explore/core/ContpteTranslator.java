@@ -24,7 +24,7 @@ import java.util.Set;
  * <p>Hardware sets two bits in a real PTE, dirty and young, but a PTE of the core has only a dirty bit. So each
  * instance of this class tracks one of the two real bits, and reports it as the core's dirty bit.
  */
-public final class ContpteStates {
+public final class ContpteTranslator {
     /** The bit of a real PTE that is reported as the core's dirty bit. */
     public enum TrackedBit {
         DIRTY,
@@ -44,7 +44,7 @@ public final class ContpteStates {
     /** The core's addresses for all virtual pages of all processes. */
     private final Set<Address> addresses = new HashSet<>();
 
-    public ContpteStates(Bounds bounds, KernelView view, TrackedBit bit) {
+    public ContpteTranslator(Bounds bounds, KernelView view, TrackedBit bit) {
         this.bounds = bounds;
         this.view = view;
         this.bit = bit;
