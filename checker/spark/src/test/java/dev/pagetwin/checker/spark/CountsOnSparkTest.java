@@ -111,7 +111,7 @@ class CountsOnSparkTest {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
         ExplorationSettings question = ExplorationSettings.wholePreset(
                         Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
-                .onlyMatching(bug::isShownBy)
+                .withWantedFailures(bug::isShownBy)
                 .withDepthLimit(bug.shortest() + 4);
         ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());
         assertThat(spark.compareForReplay()).isEqualTo(Compare.PROGRESS);
@@ -132,7 +132,7 @@ class CountsOnSparkTest {
     void aBugHasTheSameTraceAsLocally(SeededBug bug) throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
         ExplorationSettings question = ExplorationSettings.wholePreset(preset, bug.design(), /* symmetry= */ true)
-                .onlyMatching(bug::isShownBy)
+                .withWantedFailures(bug::isShownBy)
                 .withDepthLimit(bug.shortest());
         ExplorationResult local = Exploration.run(question, Options.defaults());
         ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());
