@@ -84,7 +84,7 @@ final class DesignLoadSteps {
 
     /** Whether the failure's stack trace has a frame in the user's code. */
     static boolean isThrownInDesign(Throwable failure) {
-        return ThrowSites.describeSiteInDesign(failure) != null;
+        return ThrowSites.hasSiteInDesign(failure);
     }
 
     /**

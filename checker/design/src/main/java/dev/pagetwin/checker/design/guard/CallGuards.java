@@ -59,7 +59,7 @@ public final class CallGuards {
      */
     private static Object exit(String method) {
         // The hang detector completes the message with the name of the design's running method.
-        throw HangDetector.abortAsFailure("calls " + method + " in");
+        throw HangDetector.abortAsFailure("calls " + method);
     }
 
     /**

@@ -161,7 +161,7 @@ public final class JavaLocks implements StepGuard {
             locks.dropExitedMonitors();
             // Monitors are reentrant, so only the first entry counts.
             if (!locks.rules.holds(key)) {
-                locks.acquire(new LockAcquisition(key, place, /* shared= */ false), /* waits= */ true);
+                locks.acquire(new LockAcquisition(key, place, /* shared= */ false), /* canBlock= */ true);
             }
         }
     }

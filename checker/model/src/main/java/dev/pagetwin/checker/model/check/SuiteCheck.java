@@ -89,7 +89,7 @@ final class SuiteCheck {
     private List<Supplier<List<PlannedRun>>> planPartsInParallel() {
         context.progress().at("planning the suite", 0, PARTS.size());
         return WorkerPool.inOrder(
-                threads, PARTS.size(), index -> planUnlessStopped(PARTS.get(index)), /* isLast= */ plan -> false);
+                threads, PARTS.size(), index -> planUnlessStopped(PARTS.get(index)), /* stopsAt= */ plan -> false);
     }
 
     private List<PlannedRun> planUnlessStopped(SuitePart part) {
@@ -110,7 +110,7 @@ final class SuiteCheck {
                 threads,
                 runs.size(),
                 index -> execute(runs.get(index)),
-                /* isLast= */ (Outcome outcome) -> outcome.status() == Status.NEW_FAILURE);
+                /* stopsAt= */ (Outcome outcome) -> outcome.status() == Status.NEW_FAILURE);
     }
 
     private Outcome execute(PlannedRun run) {

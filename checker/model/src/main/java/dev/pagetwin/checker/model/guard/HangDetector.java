@@ -8,10 +8,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Aborts an endless loop in a <em>design</em>, the user's class under test. A <em>hook</em> is a method of the design
  * that pagetwin's model of the kernel calls.
  *
- * <p>Each step of a test has a budget of work, which grows with the size of the modelled machine. The budget's unit is
- * the <em>count</em>. The design's bytecode is instrumented to call {@link #count} before each return and backward
- * jump, which costs one count. It also calls {@link #allocate} before it creates an array. No clock is involved, so the
- * verdict does not depend on the speed or the load of the computer.
+ * <p>Each step of a test has a budget of work, which grows with the size of the modelled machine. The design's bytecode
+ * is instrumented to call {@link #count} before each return and backward jump, which costs one unit of the budget. It
+ * also calls {@link #allocate} before it creates an array. No clock is involved, so the verdict does not depend on the
+ * speed or the load of the computer.
  *
  * <p>When the budget is used up, the detector throws. The design cannot swallow that exception: each further loop and
  * return throws it again, until pagetwin has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread has
@@ -21,16 +21,17 @@ public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;
     private static final long MAX_BUDGET = 200_000_000;
 
-    /**
-     * A step may visit each granule (the 16 bytes that share a tag) of each page. This is the budget for each visit.
-     */
-    private static final int PER_GRANULE = 32;
+    /** A step may visit each granule (the 16 bytes that share a tag) of each page. */
+    private static final int BUDGET_PER_GRANULE = 32;
 
-    /** A step may also run two nested loops over all pages. This is the budget for each pair of pages. */
-    private static final int PER_PAIR_OF_PAGES = 4;
+    /** A step may also run two nested loops over all pages. */
+    private static final int BUDGET_PER_PAIR_OF_PAGES = 4;
 
-    /** A new array costs one count for this many elements. */
-    private static final int ELEMENTS_PER_COUNT = 64;
+    /** A new array costs one unit for this many elements. */
+    private static final int ELEMENTS_PER_UNIT = 64;
+
+    /** What a message says in place of a hook's name or line, if the stack does not show it. */
+    static final String UNKNOWN_HOOK = "a hook";
 
     private static final ThreadLocal<@Nullable HangDetector> OF_THREAD = new ThreadLocal<>();
 
@@ -83,7 +84,7 @@ public final class HangDetector {
     public static void resetBudget(Geometry geometry) {
         // A page may be in a frame or in a swap slot.
         long pages = (long) geometry.slots() + geometry.frames();
-        long perPage = (long) PER_GRANULE * geometry.granules() + PER_PAIR_OF_PAGES * pages;
+        long perPage = (long) BUDGET_PER_GRANULE * geometry.granules() + BUDGET_PER_PAIR_OF_PAGES * pages;
         ofThread().reset(Math.min(MIN_BUDGET + pages * perPage, MAX_BUDGET));
     }
 
@@ -96,7 +97,7 @@ public final class HangDetector {
     /**
      * Called by instrumented code before each return and backward jump.
      *
-     * @throws RuntimeException or an error, if the budget is used up or the hook was aborted
+     * @throws Hang if the budget is used up. If the hook was aborted before, that abort's reason is thrown instead
      */
     public static void count() {
         boolean isBudgetUsedUp = ofThread().chargeAndCheckExceeded(1);
@@ -109,50 +110,52 @@ public final class HangDetector {
      * Takes the cost of a slow call from the budget. If this uses the budget up, the design's next loop or return
      * throws.
      */
-    public static void charge(int counts) {
-        ofThread().remainingBudget -= counts;
+    public static void charge(int units) {
+        ofThread().remainingBudget -= units;
     }
 
     /**
      * Called by instrumented code before it creates an array, so that a huge allocation fails in the same way whatever
      * the size of the heap.
      *
-     * @throws RuntimeException or an error, if the budget is used up or the hook was aborted
+     * @throws Hang if the budget is used up. If the hook was aborted before, that abort's reason is thrown instead
      */
     public static void allocate(int elements) {
-        if (elements < ELEMENTS_PER_COUNT) {
+        if (elements < ELEMENTS_PER_UNIT) {
             return;
         }
-        boolean isBudgetUsedUp = ofThread().chargeAndCheckExceeded(elements / ELEMENTS_PER_COUNT);
+        boolean isBudgetUsedUp = ofThread().chargeAndCheckExceeded(elements / ELEMENTS_PER_UNIT);
         if (isBudgetUsedUp) {
-            throw abortAsFailure("allocates too much memory in");
+            throw abortAsFailure("allocates too much memory");
         }
     }
 
-    private boolean chargeAndCheckExceeded(int counts) {
-        remainingBudget -= counts;
+    private boolean chargeAndCheckExceeded(int units) {
+        remainingBudget -= units;
         return remainingBudget < 0;
     }
 
     /** Aborts a hook that would run or wait for ever. Always throws, like {@link #abort}. */
     public static RuntimeException abortAsHang() {
-        return abortAsFailure("does not return from");
+        return abort(new Hang("does not return from " + runningHookName()));
     }
 
     /**
-     * Aborts the hook with a {@link Hang} that has another message. Always throws, like {@link #abort}.
+     * Aborts a hook that misbehaves in another way than by hanging. Always throws, like {@link #abort}.
      *
-     * @param problem the start of the message, such as "does not return from". The hook's name is appended
+     * @param problem what the hook does. "allocates too much memory" gives a message such as "allocates too much memory
+     *     in swapRestore"
      */
     public static RuntimeException abortAsFailure(String problem) {
-        return abort(new Hang(problem + " " + runningHookName()));
+        return abort(new Hang(problem + " in " + runningHookName()));
     }
 
     /**
      * Throws the reason. If this step was aborted before, throws the earlier reason instead. Never returns; the return
      * type only lets a caller write {@code throw abort(...)}.
      *
-     * @throws RuntimeException or whatever else the reason is
+     * @throws RuntimeException always. The reason is thrown unchanged, so it may also be an error or a checked
+     *     exception
      */
     public static RuntimeException abort(Throwable reason) {
         HangDetector detector = ofThread();
@@ -176,17 +179,19 @@ public final class HangDetector {
      * method of the reference implementation, pagetwin's own model of the kernel.
      */
     private static String runningHookName() {
-        String hook = null;
-        String referenceMethod = "a hook";
+        String designMethod = null;
+        String implementationMethod = null;
         // The trace lists the innermost frame first, so the last match is the outermost.
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
-            boolean isInDesign = CodeOrigin.isInDesign(frame);
-            if (isInDesign) {
-                hook = frame.getMethodName();
+            if (CodeOrigin.isInDesign(frame)) {
+                designMethod = frame.getMethodName();
             } else if (CodeOrigin.isInImplementation(frame)) {
-                referenceMethod = frame.getMethodName() + " in " + frame.getFileName();
+                implementationMethod = frame.getMethodName() + " in " + frame.getFileName();
             }
         }
-        return hook == null ? referenceMethod : hook;
+        if (designMethod != null) {
+            return designMethod;
+        }
+        return implementationMethod != null ? implementationMethod : UNKNOWN_HOOK;
     }
 }

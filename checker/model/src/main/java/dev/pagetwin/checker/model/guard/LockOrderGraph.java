@@ -13,8 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Order} records that a task took the lock {@code next} while it held the locks {@code held}.
  *
  * <p>A deadlock needs a cycle of orders. An example is "B under A" (B was taken while A was held) together with "A
- * under B". A cycle is harmless if two of its orders hold a common lock, because two tasks then cannot be in those two
- * orders at once.
+ * under B". That cycle is harmless if both tasks first take a third lock C exclusively, because only one of them can
+ * then be running.
  */
 final class LockOrderGraph {
     /** The distinct orders that were recorded so far. */
@@ -93,8 +93,11 @@ final class LockOrderGraph {
         List<String> phrases = new ArrayList<>();
         Order previous = cycle.get(cycle.size() - 1);
         for (Order order : cycle) {
+            String phrase = describe.apply(order.next());
+            // In a cycle from findCycle, each order holds the lock that the previous one waits for, so this is not
+            // null.
             LockAcquisition outer = order.findHeld(previous.next().lock());
-            phrases.add(describe.apply(order.next()) + (outer == null ? "" : " under " + describe.apply(outer)));
+            phrases.add(outer == null ? phrase : phrase + " under " + describe.apply(outer));
             previous = order;
         }
         return phrases;
@@ -113,7 +116,7 @@ final class LockOrderGraph {
         orders.addAll(saved);
     }
 
-    /** Forgets the orders that have a lock whose memory is freed. */
+    /** Forgets each order that holds or takes a freed lock. */
     void forget(Predicate<Object> isFreed) {
         orders.removeIf(order -> isFreed.test(order.next().lock())
                 || order.held().stream().anyMatch(taken -> isFreed.test(taken.lock())));

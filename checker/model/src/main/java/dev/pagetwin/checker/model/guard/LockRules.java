@@ -29,7 +29,7 @@ public final class LockRules {
     /** The orders that were recorded so far. */
     private final LockOrderGraph orderGraph = new LockOrderGraph();
 
-    /** For each lock, its <em>outer locks</em>: those that have always been held while it was held. */
+    /** Knows which locks are only ever held under others. If B is only held under A, then A is an outer lock of B. */
     private final OuterLocks outerLocks = new OuterLocks();
 
     /** Names a lock and the line that took it, for messages. */
@@ -59,8 +59,8 @@ public final class LockRules {
     public static final class Violation extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        /** The rule that is broken, out of all rules that a design must follow. */
-        private final DesignPromise promise;
+        /** Which of the two rules is broken: {@link DesignPromise#UNLOCKS} or {@link DesignPromise#LOCK_ORDER}. */
+        private final DesignPromise brokenRule;
 
         /**
          * For a wrong order, a phrase such as "B under A" for the new order, and then one for each earlier order that
@@ -68,9 +68,9 @@ public final class LockRules {
          */
         private final transient List<String> cycle;
 
-        private Violation(DesignPromise promise, String message, List<String> cycle) {
+        private Violation(DesignPromise brokenRule, String message, List<String> cycle) {
             super(message);
-            this.promise = promise;
+            this.brokenRule = brokenRule;
             this.cycle = cycle;
         }
 
@@ -94,7 +94,7 @@ public final class LockRules {
         }
 
         public DesignPromise promise() {
-            return promise;
+            return brokenRule;
         }
     }
 
@@ -109,12 +109,12 @@ public final class LockRules {
     /**
      * Notes that a lock is taken.
      *
-     * @param waits false for a trylock, which cannot deadlock
+     * @param canBlock false for a trylock, which never waits and so cannot deadlock
      * @throws Violation if earlier hooks have taken the locks in the opposite order
      */
-    public void acquire(LockAcquisition next, boolean waits) {
+    public void acquire(LockAcquisition next, boolean canBlock) {
         // Taking a lock that is held already records no order.
-        if (waits && !held.isEmpty() && !holds(next.lock())) {
+        if (canBlock && !held.isEmpty() && !holds(next.lock())) {
             checkAndRecordOrder(next);
         }
         outerLocks.noteAcquisition(next.lock(), held);
@@ -140,7 +140,7 @@ public final class LockRules {
 
     /**
      * Decides whether a trylock fails, and remembers a failure for {@link #hasTrylockFailed}. A trylock fails only if
-     * the test has asked {@link BusyLock} to pretend that another CPU holds the lock, and that would be possible.
+     * another CPU could hold the lock now, and the test has asked {@link BusyLock} to pretend that it does.
      */
     public boolean decideWhetherTrylockFails(LockAcquisition wanted) {
         boolean fails = couldAnotherCpuHold(wanted.lock())
@@ -150,7 +150,7 @@ public final class LockRules {
     }
 
     private boolean couldAnotherCpuHold(Object lock) {
-        // A lock that no hook has taken yet may have just been created.
+        // If no hook has ever taken the lock, it may be brand new, and so out of any other CPU's reach.
         if (!outerLocks.wasEverTaken(lock) || holds(lock)) {
             return false;
         }
@@ -186,9 +186,9 @@ public final class LockRules {
         return find(held, lock) != null;
     }
 
-    public boolean holdsAny(Predicate<LockAcquisition> kind) {
+    public boolean holdsAny(Predicate<LockAcquisition> matches) {
         for (LockAcquisition taken : held) {
-            if (kind.test(taken)) {
+            if (matches.test(taken)) {
                 return true;
             }
         }

@@ -15,8 +15,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Finds the source line at which an exception was thrown, in a user's <em>design</em> (the code under test) or in
  * pagetwin's reference implementation. A report shows that line, as in {@code MyTags.java:31, in swapRestore}.
  *
- * <p>Once an exception such as a {@code NullPointerException} is frequent, JIT-compiled code throws it without a stack
- * trace. So this class also remembers the last known line for the text of each exception.
+ * <p>A report is written when the exception itself is gone, and only its text is left in the test's result. So this
+ * class also remembers the last known line for each text. That helps in a second way: once an exception such as a
+ * {@code NullPointerException} is frequent, JIT-compiled code throws it without a stack trace. Its line is then still
+ * known from an earlier throw.
  */
 public final class ThrowSites {
     /** A line that is on the stack at least this often is taken to be part of a recursion. */
@@ -47,21 +49,91 @@ public final class ThrowSites {
 
     private ThrowSites() {}
 
-    /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
-    public static void forgetAll() {
-        LAST_SITES.clear();
-    }
+    // ---- remembering sites for a later report
 
     /** Remembers where an exception was thrown, for {@link #findByText}. */
     static void remember(Throwable e) {
         ThrowSite inDesign = siteInDesign(e);
         ThrowSite site = inDesign != null ? inDesign : siteInImplementation(e);
         if (site != null) {
-            // A report looks the site up by the failure's text. That text has the prefix ABORTED_BY if the exception
-            // was thrown while pagetwin checked that all calls can finish. So store the site under both texts.
+            // A test's result has one of two texts. It is "NullPointerException" if an ordinary step has thrown, but
+            // "aborted by NullPointerException" if the check for deadlocks has. Both must lead to the site.
             LAST_SITES.put(ExceptionText.stableText(e), site);
             LAST_SITES.put(ExceptionText.ABORTED_BY + ExceptionText.stableText(e), site);
         }
+    }
+
+    /** Where an exception with this {@link ExceptionText#stableText} was last thrown; null if that is not known. */
+    public static @Nullable ThrowSite findByText(String text) {
+        return LAST_SITES.get(text);
+    }
+
+    /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
+    public static void forgetAll() {
+        LAST_SITES.clear();
+    }
+
+    // ---- asking who has thrown, and where
+
+    /** Describes a failure in one line, with its line in the design if it has one. */
+    public static String describe(Throwable e) {
+        ThrowSite site = siteInDesign(e);
+        return site == null ? ExceptionText.typeAndMessage(e) : site.text();
+    }
+
+    /** Whether the exception, or the one that it only wraps, has a line of a user's design on its stack. */
+    public static boolean hasSiteInDesign(Throwable e) {
+        return siteInDesign(e) != null;
+    }
+
+    /** Whether the reference implementation has thrown this, with no frame of a user's design on the stack. */
+    public static boolean isThrownByImplementation(Throwable e) {
+        // An exception in a static initializer arrives wrapped in a LinkageError.
+        Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
+        return designFrame(origin) == null && siteInImplementation(origin) != null;
+    }
+
+    /** Whether a user's design is on the exception's stack, or the reference implementation has thrown it. */
+    static boolean isThrownByTestedCode(Throwable e) {
+        return designFrame(e) != null || isThrownByImplementation(e);
+    }
+
+    /** The file and line of the design that this thread is executing. */
+    public static String currentLineOfDesign() {
+        StackTraceElement frame = designFrame(new Throwable());
+        return frame == null ? HangDetector.UNKNOWN_HOOK : fileAndLine(frame);
+    }
+
+    // ---- reading the stack trace
+
+    /** The innermost line of a user's design on the exception's stack, or null if there is none. */
+    private static @Nullable ThrowSite siteInDesign(Throwable e) {
+        Throwable cause = e.getCause();
+        // A LinkageError or a BadInput may wrap an exception of the design. The cause then has the real line.
+        boolean isWrapper = e instanceof LinkageError || e instanceof BadInput;
+        if (isWrapper && cause != null && designFrame(cause) != null) {
+            return siteInDesign(cause);
+        }
+        StackTraceElement frame = designFrame(e);
+        if (frame == null) {
+            return null;
+        }
+        if (e instanceof HangDetector.Hang) {
+            return new ThrowSite(
+                    fileAndLine(frame),
+                    ExceptionText.firstLineOfMessage(e),
+                    /* inDesign= */ true,
+                    /* isEndlessLoop= */ true);
+        }
+        // Some messages are clear without the exception's class name: those of lock violations, and the JVM's own, such
+        // as "Index 4 out of bounds for length 4".
+        boolean messageSaysAll =
+                e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
+        return new ThrowSite(
+                fileAndLine(frame) + ", in " + frame.getMethodName(),
+                messageSaysAll ? ExceptionText.firstLineOfMessage(e) : ExceptionText.typeAndMessage(e),
+                /* inDesign= */ true,
+                /* isEndlessLoop= */ false);
     }
 
     /**
@@ -86,72 +158,6 @@ public final class ThrowSites {
         String location = fileAndLine(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers;
         return new ThrowSite(
                 location, ExceptionText.typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
-    }
-
-    /** Whether the reference implementation has thrown this, with no frame of a user's design on the stack. */
-    public static boolean isThrownByImplementation(Throwable e) {
-        // An exception in a static initializer arrives wrapped in a LinkageError.
-        Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
-        return designFrame(origin) == null && siteInImplementation(origin) != null;
-    }
-
-    /** Whether a user's design is on the exception's stack, or the reference implementation has thrown it. */
-    static boolean isThrownByTestedCode(Throwable e) {
-        return designFrame(e) != null || isThrownByImplementation(e);
-    }
-
-    /** Where an exception with this {@link ExceptionText#stableText} was last thrown; null if that is not known. */
-    public static @Nullable ThrowSite findByText(String text) {
-        return LAST_SITES.get(text);
-    }
-
-    /**
-     * The text of the exception's site in a user's design, with its message; null if the design is not on the stack.
-     */
-    public static @Nullable String describeSiteInDesign(Throwable e) {
-        ThrowSite site = siteInDesign(e);
-        return site == null ? null : site.text();
-    }
-
-    /** The innermost line of a user's design on the exception's stack, or null if there is none. */
-    private static @Nullable ThrowSite siteInDesign(Throwable e) {
-        Throwable cause = e.getCause();
-        // A LinkageError or a BadInput may wrap an exception of the design. The cause then has the real line.
-        boolean isWrapper = e instanceof LinkageError || e instanceof BadInput;
-        if (isWrapper && cause != null && designFrame(cause) != null) {
-            return siteInDesign(cause);
-        }
-        StackTraceElement frame = designFrame(e);
-        if (frame == null) {
-            return null;
-        }
-        if (e instanceof HangDetector.Hang) {
-            return new ThrowSite(
-                    fileAndLine(frame),
-                    ExceptionText.firstLineOfMessage(e),
-                    /* inDesign= */ true,
-                    /* isEndlessLoop= */ true);
-        }
-        // The message of a lock violation, or of an implicit exception such as a NullPointerException, is clear without
-        // the name of its class.
-        boolean messageSaysAll =
-                e instanceof LockRules.Violation || (ExceptionText.isThrownByJvm(e) && e.getMessage() != null);
-        return new ThrowSite(
-                fileAndLine(frame) + ", in " + frame.getMethodName(),
-                messageSaysAll ? ExceptionText.firstLineOfMessage(e) : ExceptionText.typeAndMessage(e),
-                /* inDesign= */ true,
-                /* isEndlessLoop= */ false);
-    }
-
-    /** Describes a failure in one line, with its line in the design if it has one. */
-    public static String describe(Throwable e) {
-        return Objects.requireNonNullElse(describeSiteInDesign(e), ExceptionText.typeAndMessage(e));
-    }
-
-    /** The file and line of the design that this thread is executing. */
-    public static String currentLineOfDesign() {
-        StackTraceElement frame = designFrame(new Throwable());
-        return frame == null ? "a hook" : fileAndLine(frame);
     }
 
     private static String fileAndLine(StackTraceElement frame) {

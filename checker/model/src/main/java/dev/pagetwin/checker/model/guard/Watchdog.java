@@ -16,15 +16,15 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Detects an endless loop in pagetwin's own implementation of the kernel's code, and ends the check (the test) that has
+ * Detects an endless loop in pagetwin's own implementation of the kernel's code, and ends the test that has
  * run into it. A user's code, called a <em>design</em>, is instrumented so that the {@link HangDetector} can stop it.
  * The implementation is not instrumented, for speed. So it is watched from outside:
  *
  * <ol>
- *   <li>{@link #watch} runs the check on a thread of its own.
- *   <li>Each thread of the check calls {@link #beginStep} before each step. Booting the model counts as a step too.
+ *   <li>{@link #watch} runs the test on a thread of its own.
+ *   <li>Each thread of the test calls {@link #beginStep} before each step. Booting the model counts as a step too.
  *   <li>Twice a second, the caller of {@link #watch} samples the stacks of those threads. If a thread has stayed in the
- *       same step and in the same method of the implementation for {@link #MAX_SECONDS}, the check is given up.
+ *       same step and in the same method of the implementation for {@link #MAX_SECONDS}, the test is given up.
  * </ol>
  *
  * <p>The limit is CPU time, so neither load nor a debugger matters. Java cannot stop the thread that is stuck: it runs
@@ -39,39 +39,38 @@ public final class Watchdog {
 
     private static final long MILLIS_PER_SAMPLE = 500;
 
-    /** The watchdog of the current thread. Threads that the check starts inherit it. */
+    /** The watchdog of the current thread. Threads that the test starts inherit it. */
     private static final InheritableThreadLocal<@Nullable Watchdog> OF_THREAD = new InheritableThreadLocal<>();
 
     /** The step that each thread has begun last. */
     private final Map<Thread, WatchedStep> currentSteps = new ConcurrentHashMap<>();
 
     /** What the samples so far have shown of each thread. Only the thread that has called {@link #watch} uses this. */
-    private final Map<Thread, Stay> stays = new HashMap<>();
+    private final Map<Thread, StableStack> stableStacks = new HashMap<>();
 
     /** One step, which knows how to report that it hangs. */
     public interface WatchedStep {
         /**
-         * Ends the check by throwing, because the step is stuck in the method of the frame {@code loop}.
+         * Ends the test by throwing, because this step is stuck in the method {@code stuckIn}.
          *
-         * @throws RuntimeException if the steps so far and their design are known, an {@code UnshrunkFailure}, which
-         *     reports those steps without minimising them
+         * @throws RuntimeException always. Usually it is an {@code UnshrunkFailure}, which reports the steps so far
          */
-        void giveUp(StackTraceElement loop);
+        void giveUp(StackTraceElement stuckIn);
     }
 
     /**
-     * Where a thread has stayed during its latest samples. If its stack was {@code a, b, c} and then {@code a, b, d},
-     * it has stayed in {@code a, b}.
+     * The part of a thread's stack that its latest samples share. If it was {@code a, b, c} and then {@code a, b, d},
+     * the stable part is {@code a, b}.
      *
      * @param frames the methods that were on its stack in all those samples, outermost first
      * @param startCpuNanos the thread's CPU time at the first of those samples
      */
-    private record Stay(WatchedStep step, List<StackTraceElement> frames, long startCpuNanos) {}
+    private record StableStack(WatchedStep step, List<StackTraceElement> frames, long startCpuNanos) {}
 
     private Watchdog() {}
 
     /**
-     * Runs a check under a new watchdog, and returns its result or throws what it throws.
+     * Runs a test under a new watchdog, and returns its result or throws what it throws.
      *
      * @throws RuntimeException from {@link WatchedStep#giveUp}, if a step does not return
      * @throws IllegalStateException if the caller is interrupted
@@ -101,8 +100,8 @@ public final class Watchdog {
     }
 
     /** The error of a method that does not return. */
-    public static Throwable errorForHangIn(StackTraceElement loop) {
-        return new HangDetector.Hang(HANG_MESSAGE_PREFIX + loop.getMethodName() + " in " + loop.getFileName());
+    public static Throwable errorForHangIn(StackTraceElement stuckIn) {
+        return new HangDetector.Hang(HANG_MESSAGE_PREFIX + stuckIn.getMethodName() + " in " + stuckIn.getFileName());
     }
 
     /**
@@ -118,7 +117,7 @@ public final class Watchdog {
 
     private void sampleAllThreads() {
         currentSteps.keySet().removeIf(thread -> !thread.isAlive());
-        stays.keySet().retainAll(currentSteps.keySet());
+        stableStacks.keySet().retainAll(currentSteps.keySet());
         currentSteps.forEach(this::sampleThread);
     }
 
@@ -126,19 +125,19 @@ public final class Watchdog {
     private void sampleThread(Thread thread, WatchedStep step) {
         long cpuNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
         List<StackTraceElement> stack = stackOutermostFirst(thread);
-        Stay stay = stays.get(thread);
-        if (stay == null || stay.step() != step) {
+        StableStack stable = stableStacks.get(thread);
+        if (stable == null || stable.step() != step) {
             // The thread is in a new step. Restart its clock.
-            stays.put(thread, new Stay(step, stack, cpuNanos));
+            stableStacks.put(thread, new StableStack(step, stack, cpuNanos));
             return;
         }
-        List<StackTraceElement> unchangedFrames = commonPrefix(stay.frames(), stack);
+        List<StackTraceElement> unchangedFrames = commonPrefix(stable.frames(), stack);
         StackTraceElement suspect = innermostOfImplementation(unchangedFrames);
         if (suspect == null) {
             // The thread has not stayed in a method of the implementation. Restart its clock.
-            stays.put(thread, new Stay(step, stack, cpuNanos));
-        } else if (cpuNanos - stay.startCpuNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
-            stays.put(thread, new Stay(step, unchangedFrames, stay.startCpuNanos()));
+            stableStacks.put(thread, new StableStack(step, stack, cpuNanos));
+        } else if (cpuNanos - stable.startCpuNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
+            stableStacks.put(thread, new StableStack(step, unchangedFrames, stable.startCpuNanos()));
         } else {
             step.giveUp(suspect);
         }
@@ -150,7 +149,7 @@ public final class Watchdog {
         return frames;
     }
 
-    /** The outermost frames in which two stacks are in the same methods. */
+    /** The frames with which both stacks begin. Frames match if they are in the same method, even on other lines. */
     private static List<StackTraceElement> commonPrefix(List<StackTraceElement> first, List<StackTraceElement> second) {
         int depth = 0;
         while (depth < Math.min(first.size(), second.size())

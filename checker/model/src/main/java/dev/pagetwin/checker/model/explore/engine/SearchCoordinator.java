@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class SearchCoordinator {
     private final Model model;
-    private final ProgressListener observer;
+    private final ProgressListener listener;
     private final SearchTotals totals;
 
     /** The statistics of the level that is being added up. */
@@ -40,9 +40,9 @@ public final class SearchCoordinator {
     private record Stall(int level, long position) {}
 
     /** Creates the coordinator for a new search. */
-    public SearchCoordinator(Model model, ProgressListener observer) {
+    public SearchCoordinator(Model model, ProgressListener listener) {
         this.model = model;
-        this.observer = observer;
+        this.listener = listener;
         this.totals = new SearchTotals(model.actions().size(), model.counters().size());
         this.levelCounts =
                 new LevelCounts(model.actions().size(), model.counters().size());
@@ -67,6 +67,7 @@ public final class SearchCoordinator {
      * Adds up the {@link Slice#summary} of each slice. Call it once for the initial states, and then after each level.
      */
     public void addLevel(List<long[]> encodedSummaries) {
+        // Level 0 holds the initial states. In the first call the totals have no level yet, so their depth is -1.
         expandedLevel = totals.depth();
         List<Slice.Summary> summaries = encodedSummaries.stream()
                 .map(words -> new Slice.Summary(words, model.actions().size()))
@@ -89,7 +90,7 @@ public final class SearchCoordinator {
     }
 
     private void addToTotals(List<Slice.Summary> summaries) {
-        // An action is an operation of the model. No action leads to an initial state.
+        // A new state is counted for the action (operation of the model) that has led to it. Initial states have none.
         boolean areInitialStates = expandedLevel < 0;
         if (!areInitialStates) {
             for (Slice.Summary summary : summaries) {
@@ -103,19 +104,19 @@ public final class SearchCoordinator {
         levelCounts.clear();
     }
 
-    /** Tells the observer how far the search is. */
-    void reportProgress(long bytes) {
-        if (observer == ProgressListener.NONE) {
+    /** Tells the listener how far the search is, and how much memory it uses. */
+    void reportProgress(long bytesInUse) {
+        if (listener == ProgressListener.NONE) {
             return;
         }
         long distinct = totals.distinctStates();
         double seconds = (System.nanoTime() - startNanos) / 1e9;
-        observer.at(new SearchProgress(
+        listener.at(new SearchProgress(
                 totals.depth(),
                 frontierSize,
                 distinct,
                 distinct / seconds,
-                bytes,
+                bytesInUse,
                 RemainingStatesForecast.remainingStates(totals.levels())));
     }
 

@@ -18,15 +18,14 @@ final class SegmentedRecords {
     private final int recordWords;
 
     /** The length in longs up to which a segment may grow. */
-    private final int segmentWords;
+    private final int maxSegmentWords;
 
     private final List<Segment> segments = new ArrayList<>();
 
     /** The segment that is being filled. In an empty list it is a placeholder that is not in {@link #segments}. */
     private Segment last;
 
-    /** The number of records in all segments. */
-    private long records;
+    private long totalRecordCount;
 
     /** Consecutive records in one array. */
     static final class Segment {
@@ -35,8 +34,8 @@ final class SegmentedRecords {
         private int used;
         private int recordCount;
 
-        private Segment(long first, long[] words) {
-            this.firstRecordIndex = first;
+        private Segment(long firstRecordIndex, long[] words) {
+            this.firstRecordIndex = firstRecordIndex;
             this.words = words;
         }
 
@@ -60,10 +59,10 @@ final class SegmentedRecords {
         }
     }
 
-    SegmentedRecords(int recordWords, int segmentWords) {
+    SegmentedRecords(int recordWords, int maxSegmentWords) {
         this.recordWords = recordWords;
-        this.segmentWords = segmentWords;
-        this.last = new Segment(/* first= */ 0, NO_WORDS);
+        this.maxSegmentWords = maxSegmentWords;
+        this.last = new Segment(/* firstRecordIndex= */ 0, NO_WORDS);
     }
 
     List<Segment> segments() {
@@ -80,7 +79,7 @@ final class SegmentedRecords {
         System.arraycopy(words, from, segment.words, segment.used, length);
         segment.used += length;
         segment.recordCount++;
-        records++;
+        totalRecordCount++;
     }
 
     /** The offset of the record that follows the one at {@code at}. */
@@ -91,12 +90,11 @@ final class SegmentedRecords {
     /** Makes room for {@code length} more words, by enlarging the last segment or adding one. Returns that segment. */
     private Segment makeRoom(int length) {
         int neededWords = last.used + length;
-        boolean isPlaceholder = last.words.length == 0;
-        if (isPlaceholder || neededWords > segmentWords) {
-            last = new Segment(records, new long[Math.max(length, MIN_SEGMENT_WORDS)]);
+        if (segments.isEmpty() || neededWords > maxSegmentWords) {
+            last = new Segment(totalRecordCount, new long[Math.max(length, MIN_SEGMENT_WORDS)]);
             segments.add(last);
         } else {
-            int size = Math.min(segmentWords, Math.max(neededWords, 2 * last.words.length));
+            int size = Math.min(maxSegmentWords, Math.max(neededWords, 2 * last.words.length));
             last.words = Arrays.copyOf(last.words, size);
         }
         return last;
@@ -137,7 +135,10 @@ final class SegmentedRecords {
             return words[offset + index];
         }
 
-        /** Appends the current record to another list. If that list has shorter records, it gets only the start. */
+        /**
+         * Appends the current record to another list, cut to that list's record length. For example, a list of one-word
+         * records gets only the first word.
+         */
         void copyTo(SegmentedRecords other) {
             other.addFrom(words, offset);
         }

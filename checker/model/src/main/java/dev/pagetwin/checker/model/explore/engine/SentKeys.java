@@ -19,7 +19,7 @@ public final class SentKeys {
     /** All caches together may take the heap size divided by this. */
     private static final int HEAP_DIVISOR = 8;
 
-    private final int slice;
+    private final int sliceNumber;
 
     /** The length of a key in longs: 1 or 2. */
     private final int keyWords;
@@ -41,8 +41,8 @@ public final class SentKeys {
     /** The highest level at which a cached key was sent, or -1. */
     private int highestLevel = -1;
 
-    SentKeys(int slice, int keyWords, int partitions, int maxSlotBits) {
-        this.slice = slice;
+    SentKeys(int sliceNumber, int keyWords, int partitions, int maxSlotBits) {
+        this.sliceNumber = sliceNumber;
         this.keyWords = keyWords;
         this.partitions = partitions;
         this.maxSlotBits = Math.max(MIN_SLOT_BITS, maxSlotBits);
@@ -61,17 +61,17 @@ public final class SentKeys {
 
     /** The number of the slice that this cache belongs to. */
     public int slice() {
-        return slice;
+        return sliceNumber;
     }
 
     /**
      * Whether this cache may be used to expand the given level of the search: only if all its keys were sent at lower
      * levels. An empty cache is always usable.
      *
-     * <p>This matters on Apache Spark, which may lose a worker's output and make the worker repeat a level. Suppose
-     * that the output of level 5 is lost. The keys cached at level 5 or later may then never have arrived, so they must
-     * not be skipped. The keys from level 4 or earlier have arrived: every attempt at a level computes the same
-     * successors, and Spark has delivered the output of one attempt before the next level starts.
+     * <p>This matters on Apache Spark, which may lose a worker's messages and make the worker repeat a level. Say the
+     * messages of level 5 are lost. The cache still lists their keys as sent. If the worker used it again, it would
+     * skip those states, and they would never arrive. Keys from level 4 are safe to skip, because level 5 starts only
+     * after all messages of level 4 have arrived.
      */
     public boolean isUsableAtLevel(int level) {
         return highestLevel < level;
@@ -79,9 +79,9 @@ public final class SentKeys {
 
     /** Starts caching the keys that a slice sends at this level. */
     void beginLevel(int sendingSlice, int level) {
-        if (sendingSlice != slice || !isUsableAtLevel(level)) {
-            throw new IllegalStateException("sent by slice " + slice + " at level " + highestLevel + ", used by slice "
-                    + sendingSlice + " at level " + level);
+        if (sendingSlice != sliceNumber || !isUsableAtLevel(level)) {
+            String lastUse = "sent by slice " + sliceNumber + " at level " + highestLevel;
+            throw new IllegalStateException(lastUse + ", used by slice " + sendingSlice + " at level " + level);
         }
         highestLevel = level;
     }
@@ -95,8 +95,7 @@ public final class SentKeys {
         for (int partition = 0; partition < partitions; partition++) {
             int oldEnd = successors.endOfPartition(partition);
             for (int i = oldStart; i < oldEnd; i++) {
-                boolean isNew = keyWords == 1 ? add(partition, keys[i]) : add(partition, keys[2 * i], keys[2 * i + 1]);
-                if (isNew) {
+                if (addKeyOfSuccessor(partition, keys, i)) {
                     successors.move(i, keptCount++);
                 }
             }
@@ -107,6 +106,11 @@ public final class SentKeys {
         while (keysSent >= totalSlots() && slotBits < maxSlotBits) {
             doubleSize();
         }
+    }
+
+    /** Adds the key of the successor with this index. Returns false if the cache held it already. */
+    private boolean addKeyOfSuccessor(int partition, long[] keys, int index) {
+        return keyWords == 1 ? add(partition, keys[index]) : add(partition, keys[2 * index], keys[2 * index + 1]);
     }
 
     /** Adds a key of one word. Returns false if the cache held it already. */
@@ -149,9 +153,10 @@ public final class SentKeys {
         slots = new long[(partitions << slotBits) * keyWords];
         for (int oldSlot = 0; oldSlot < oldSlots.length / keyWords; oldSlot++) {
             int slotInPartition = slotInPartition(KeyHash.ofKeyAt(oldSlots, oldSlot * keyWords, keyWords));
-            // An empty slot holds the key 0, whose hash is 0. So this test skips all empty slots. It also forgets a
-            // real key that belongs in slot 0, which is harmless.
-            if (slotInPartition != 0) {
+            // An empty slot holds the key 0, whose hash is 0. Copying it could overwrite a real key, so everything that
+            // would go to slot 0 is left out. That may forget a real key too, which is harmless.
+            boolean mayBeEmpty = slotInPartition == 0;
+            if (!mayBeEmpty) {
                 int partition = oldSlot >>> oldSlotBits;
                 int slot = firstSlotOf(partition) + slotInPartition;
                 System.arraycopy(oldSlots, oldSlot * keyWords, slots, slot * keyWords, keyWords);

@@ -9,59 +9,61 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One worker's share of a breadth-first search, as it stands between two levels. The states are divided by their hash
- * into <em>partitions</em>, and a slice covers a range of partitions. Its worker is a thread or an Apache Spark task.
+ * One worker's share of a breadth-first search, as it stands between two levels: which states were visited, and which
+ * are expanded next (the <em>frontier</em>). The worker is a thread or an Apache Spark task.
  *
- * <p>A slice holds:
+ * <p>The states are divided by their hash into <em>partitions</em>. With 64 partitions and 4 slices, slice 1 covers the
+ * partitions 16 to 31. Its arrays by partition then have 16 elements, and element 0 is for partition 16.
  *
- * <ul>
- *   <li>a <em>key</em> of one or two longs for each visited state, which identifies that state;
- *   <li>the <em>frontier</em>: the states whose successors are computed next;
- *   <li>a <em>link</em> from each state of the frontier to its parent, the state from which it was reached;
- *   <li>statistics.
- * </ul>
- *
- * <p>{@link SliceWorker} builds a new slice for each level, and never changes it afterwards. The new slice depends only
- * on the previous slice and on the states that the worker has received, so Spark can recompute a lost slice.
+ * <p>{@link SliceWorker} builds a new slice for each level, and never changes it afterwards, so Spark can recompute a
+ * lost slice from the previous one. Spark serializes slices, which is why the fields are plain numbers and arrays.
  */
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
 
+    /** The index of this slice among all slices of the search. */
     int number;
+
     int firstPartition;
 
-    /** For each partition, the keys of the visited states, as a few sorted arrays (runs); see {@link SortedRuns}. */
+    /**
+     * The keys that identify the visited states. {@code visitedRuns[i]} is the set of keys for one partition, stored as
+     * a few sorted arrays; see {@link SortedRuns}.
+     */
     long[][][] visitedRuns = {};
 
-    /** The frontier. A <em>chunk</em> is an array of consecutive encoded states of one partition. */
+    /**
+     * The frontier, in <em>chunks</em>. {@code chunks[i]} is an array of {@code chunkSizes[i]} encoded states, all of
+     * one partition. The first of them has the {@link StatePosition} {@code chunkPositions[i]}.
+     */
     long[][] chunks = {};
 
-    /** For each chunk, the {@link StatePosition} of its first state: its partition and its index there. */
+    int[] chunkSizes = {};
     long[] chunkPositions = {};
 
-    /** For each chunk, the number of its states. */
-    int[] chunkSizes = {};
-
-    /** For each partition, the encoded {@link ParentLinks} from its frontier states to their parents. */
+    /** For each partition, the encoded {@link ParentLinks}: from which state each frontier state was reached. */
     byte[][] links = {};
 
     /** For each action (operation of the model), the number of frontier states that were first reached through it. */
     long[] newStatesByAction = {};
 
-    /** The statistics and violations of the previous level, as a {@link SliceReport}; empty at the first level. */
+    /**
+     * The encoded {@link SliceReport}: the counts and violations from expanding the previous frontier. Empty at the
+     * first level. The coordinator gets it as a part of the {@link #summary}.
+     */
     long[] report = {};
 
     /** The serializer needs a constructor without arguments. */
     private Slice() {}
 
-    /** An empty slice whose first partition is {@code firstPartition}. */
-    Slice(int number, int firstPartition, int partitions, int actions) {
+    /** An empty slice that covers {@code partitionCount} partitions, from {@code firstPartition} on. */
+    Slice(int number, int firstPartition, int partitionCount, int actionCount) {
         this.number = number;
         this.firstPartition = firstPartition;
-        this.visitedRuns = new long[partitions][][];
+        this.visitedRuns = new long[partitionCount][][];
         Arrays.fill(visitedRuns, new long[0][]);
-        this.links = new byte[partitions][0];
-        this.newStatesByAction = new long[actions];
+        this.links = new byte[partitionCount][0];
+        this.newStatesByAction = new long[actionCount];
     }
 
     /** The memory that the keys, the frontier and the links take, in bytes. */
@@ -107,23 +109,33 @@ public final class Slice implements Serializable {
         int partNumber = number * partCount + partIndex;
         Slice part = new Slice(partNumber, firstPartition + from, partitionsPerPart, newStatesByAction.length);
         System.arraycopy(visitedRuns, from, part.visitedRuns, 0, partitionsPerPart);
-
-        int[] chunksOfPart = IntStream.range(0, chunks.length)
-                .filter(chunk -> part.owns(StatePosition.partitionOf(chunkPositions[chunk])))
-                .toArray();
-        part.chunkPositions = new long[chunksOfPart.length];
-        part.chunkSizes = new int[chunksOfPart.length];
-        part.chunks = new long[chunksOfPart.length][];
-        for (int i = 0; i < chunksOfPart.length; i++) {
-            int chunk = chunksOfPart[i];
-            part.chunkPositions[i] = chunkPositions[chunk];
-            part.chunkSizes[i] = chunkSizes[chunk];
-            part.chunks[i] = chunks[chunk];
-        }
+        part.takeOwnChunksFrom(this);
         return part;
     }
 
+    /** Takes those chunks of a larger slice's frontier that belong to this slice's partitions. */
+    private void takeOwnChunksFrom(Slice whole) {
+        int[] ownChunks = IntStream.range(0, whole.chunks.length)
+                .filter(chunk -> owns(whole.partitionOfChunk(chunk)))
+                .toArray();
+        chunkPositions = new long[ownChunks.length];
+        chunkSizes = new int[ownChunks.length];
+        chunks = new long[ownChunks.length][];
+        for (int i = 0; i < ownChunks.length; i++) {
+            int chunk = ownChunks[i];
+            chunkPositions[i] = whole.chunkPositions[chunk];
+            chunkSizes[i] = whole.chunkSizes[chunk];
+            chunks[i] = whole.chunks[chunk];
+        }
+    }
+
+    private int partitionOfChunk(int chunk) {
+        return StatePosition.partitionOf(chunkPositions[chunk]);
+    }
+
+    /** The number of partitions that this slice covers. */
     int partitionCount() {
+        // There is one array of links for each partition.
         return links.length;
     }
 
@@ -135,7 +147,7 @@ public final class Slice implements Serializable {
     int frontierSizeOf(int partition) {
         int states = 0;
         for (int chunk = 0; chunk < chunks.length; chunk++) {
-            if (StatePosition.partitionOf(chunkPositions[chunk]) == partition) {
+            if (partitionOfChunk(chunk) == partition) {
                 states += chunkSizes[chunk];
             }
         }
@@ -148,24 +160,28 @@ public final class Slice implements Serializable {
     }
 
     /** The number of the slice that owns the state with this {@link StatePosition}, and so holds its link. */
-    public static int ownerOfPosition(long position, int slices, int partitions) {
-        return PartitionOwners.ownerOfPartition(StatePosition.partitionOf(position), slices, partitions);
+    public static int ownerOfPosition(long position, int totalSlices, int totalPartitions) {
+        return PartitionOwners.ownerOfPartition(StatePosition.partitionOf(position), totalSlices, totalPartitions);
     }
 
     /** Looks up the parent of the state at {@code position}, given the {@link #links} of the slice that owns it. */
-    public static ParentLookup.ParentLink findParentLink(byte[][] links, long position, int slices, int partitions) {
-        int owner = ownerOfPosition(position, slices, partitions);
-        int firstPartitionOfOwner = PartitionOwners.firstPartitionOf(owner, slices, partitions);
+    public static ParentLookup.ParentLink findParentLink(
+            byte[][] links, long position, int totalSlices, int totalPartitions) {
+        int owner = ownerOfPosition(position, totalSlices, totalPartitions);
+        int firstPartitionOfOwner = PartitionOwners.firstPartitionOf(owner, totalSlices, totalPartitions);
         byte[] linksOfPartition = links[StatePosition.partitionOf(position) - firstPartitionOfOwner];
         return ParentLinks.linkAt(linksOfPartition, StatePosition.indexOf(position));
     }
 
-    /** The statistics that {@link SearchCoordinator} adds up, as one array that Spark can send. */
+    /** All that {@link SearchCoordinator} needs to know of this slice, as one array that Spark can send. */
     public long[] summary() {
         return Summary.encode(this);
     }
 
-    /** Reads the array of {@link Slice#summary}: a header, then the new states by action, then the report. */
+    /**
+     * Reads the array of {@link Slice#summary}. That array holds the size of the frontier, the memory in use,
+     * {@link Slice#newStatesByAction} and {@link Slice#report}, in this order.
+     */
     record Summary(long[] words, int actionCount) {
         // The fields of the header, and its length.
         private static final int FRONTIER_SIZE = 0;

@@ -27,12 +27,12 @@ import java.util.NoSuchElementException;
  */
 public final class SliceWorker {
     private final Model model;
-    private final int partitions;
+    private final int partitionCount;
 
-    /** Log2 of {@link #partitions}. */
+    /** Log2 of {@link #partitionCount}. */
     private final int partitionBits;
 
-    private final int slices;
+    private final int sliceCount;
 
     /** The violations of properties that the running expansion has found. */
     private final FirstViolations violations = new FirstViolations();
@@ -44,19 +44,19 @@ public final class SliceWorker {
     private final SuccessorBatch successors;
 
     /**
-     * @param partitions the number of partitions, a power of two. If several shortest paths lead to a violation, this
-     *     number affects which of them is reported
-     * @param slices the number of slices, which does not affect the result
-     * @throws IllegalArgumentException if {@code slices} is not 1 to {@code partitions}
+     * @param partitionCount the number of partitions of the whole search, a power of two. If several shortest paths
+     *     lead to a violation, this number affects which of them is reported
+     * @param sliceCount the number of slices, which does not affect the result
+     * @throws IllegalArgumentException if {@code sliceCount} is not 1 to {@code partitionCount}
      */
-    public SliceWorker(Model model, int partitions, int slices) {
-        if (slices < 1 || slices > partitions) {
-            throw new IllegalArgumentException("found " + slices + " slices, expected 1 to " + partitions);
+    public SliceWorker(Model model, int partitionCount, int sliceCount) {
+        if (sliceCount < 1 || sliceCount > partitionCount) {
+            throw new IllegalArgumentException("found " + sliceCount + " slices, expected 1 to " + partitionCount);
         }
         this.model = model;
-        this.partitions = partitions;
-        this.partitionBits = Integer.numberOfTrailingZeros(partitions);
-        this.slices = slices;
+        this.partitionCount = partitionCount;
+        this.partitionBits = Integer.numberOfTrailingZeros(partitionCount);
+        this.sliceCount = sliceCount;
         this.chunkExpander = new ChunkExpander(model, partitionBits, violations);
         this.successors = new SuccessorBatch(model.keys().words(), /* hasPayloads= */ model.payloadWords() != 0);
     }
@@ -64,13 +64,13 @@ public final class SliceWorker {
     /** The slice before the first level. */
     public Slice emptySlice(int sliceNumber) {
         int firstPartition = firstPartitionOf(sliceNumber);
-        int partitionCount = firstPartitionOf(sliceNumber + 1) - firstPartition;
-        return new Slice(
-                sliceNumber, firstPartition, partitionCount, model.actions().size());
+        int partitionsInSlice = firstPartitionOf(sliceNumber + 1) - firstPartition;
+        int actionCount = model.actions().size();
+        return new Slice(sliceNumber, firstPartition, partitionsInSlice, actionCount);
     }
 
     private int firstPartitionOf(int sliceNumber) {
-        return PartitionOwners.firstPartitionOf(sliceNumber, slices, partitions);
+        return PartitionOwners.firstPartitionOf(sliceNumber, sliceCount, partitionCount);
     }
 
     /** The messages that carry the model's initial states to their slices. */
@@ -84,8 +84,8 @@ public final class SliceWorker {
     /** Creates an empty cache of the states that a slice has sent. It saves sending a state again at a later level. */
     public SentKeys newSentKeys(int sliceNumber) {
         int keyWords = model.keys().words();
-        int log2OfSizeLimit = SentKeys.maxSlotBitsForHeap(slices, keyWords, partitions);
-        return new SentKeys(sliceNumber, keyWords, partitions, log2OfSizeLimit);
+        int maxSlotBits = SentKeys.maxSlotBitsForHeap(sliceCount, keyWords, partitionCount);
+        return new SentKeys(sliceNumber, keyWords, partitionCount, maxSlotBits);
     }
 
     /**
@@ -108,7 +108,12 @@ public final class SliceWorker {
         return violations.hasBadStateOrStep();
     }
 
-    /** Builds the next slice from the previous slice and the messages sent to it, sorted by their addresses. */
+    /**
+     * Builds the next slice from the previous slice and the messages sent to it.
+     *
+     * @param messages sorted by {@link ShuffleMessage#address}, so that the result does not depend on which sender was
+     *     fastest
+     */
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
         return new NextSliceBuilder(model, partitionBits, before).build(messages);
     }
@@ -118,7 +123,7 @@ public final class SliceWorker {
         // A message's address is its destination and a sequence number. The position of the expanded chunk in the
         // frontier serves as that number, so that the receiver can read the messages in a fixed order.
         long sequenceNumber = successors.chunkPosition();
-        for (int destination = 0; destination < slices; destination++) {
+        for (int destination = 0; destination < sliceCount; destination++) {
             // The successors are sorted by partition, so all successors for one slice are adjacent.
             int from = successors.startOfPartition(firstPartitionOf(destination));
             int end = successors.startOfPartition(firstPartitionOf(destination + 1));

@@ -21,6 +21,9 @@ import java.util.Arrays;
  * <p>The successors are sorted by partition, and within a partition in the order in which they were found.
  */
 final class SuccessorBatch {
+    /** Added whenever {@link #payloads} grows, so that a small array does not grow in tiny steps. */
+    private static final int EXTRA_PAYLOAD_WORDS = 256;
+
     private final int keyWords;
     private final boolean hasPayloads;
     private long chunkPosition;
@@ -106,15 +109,20 @@ final class SuccessorBatch {
         payloadWordsUsed = 0;
     }
 
-    /** Appends a payload, and returns its offset. With {@code withLength}, the payload's length is stored first. */
-    int appendPayload(long[] words, int from, int length, boolean withLength) {
-        int neededWords = payloadWordsUsed + length + 1;
+    /**
+     * Appends a payload, and returns its offset.
+     *
+     * @param payloadsVaryInLength if true, a word with the payload's length is stored before it
+     */
+    int appendPayload(long[] words, int from, int length, boolean payloadsVaryInLength) {
+        int lengthWithPrefix = 1 + length;
+        int neededWords = payloadWordsUsed + lengthWithPrefix;
         if (neededWords > payloads.length) {
-            int grownLength = payloads.length + payloads.length / 2 + 256;
+            int grownLength = payloads.length + payloads.length / 2 + EXTRA_PAYLOAD_WORDS;
             payloads = Arrays.copyOf(payloads, Math.max(neededWords, grownLength));
         }
         int offset = payloadWordsUsed;
-        if (withLength) {
+        if (payloadsVaryInLength) {
             payloads[payloadWordsUsed++] = length;
         }
         System.arraycopy(words, from, payloads, payloadWordsUsed, length);
@@ -123,19 +131,23 @@ final class SuccessorBatch {
     }
 
     /**
-     * Copies the successors from the three {@code found} arrays into this batch, and sorts them by partition on the way
-     * (a counting sort). Their payloads must have been appended already.
+     * Copies the successors into this batch, and sorts them by partition on the way (a counting sort). The three
+     * {@code found} arrays are parallel, and list {@code count} successors in the order in which they were found.
      *
      * @param foundOffsets for each successor, the offset that {@link #appendPayload} has returned
-     * @param count the number of successors
-     * @param histogram the number of successors in each partition
+     * @param countByPartition how many of the successors belong to each partition
      * @param partitionBits log2 of the number of partitions
      */
     void fillSortedByPartition(
-            long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
-        computePartitionStarts(histogram);
+            long[] foundKeys,
+            long[] foundOrigins,
+            int[] foundOffsets,
+            int count,
+            int[] countByPartition,
+            int partitionBits) {
+        computePartitionStarts(countByPartition);
         makeRoomFor(count);
-        int[] nextIndexByPartition = Arrays.copyOf(partitionStarts, histogram.length);
+        int[] nextIndexByPartition = Arrays.copyOf(partitionStarts, countByPartition.length);
         for (int i = 0; i < count; i++) {
             long hash = KeyHash.ofKeyAt(foundKeys, i * keyWords, keyWords);
             int partition = KeyHash.partitionOf(hash, partitionBits);
@@ -153,12 +165,12 @@ final class SuccessorBatch {
         }
     }
 
-    private void computePartitionStarts(int[] histogram) {
-        if (partitionStarts.length != histogram.length + 1) {
-            partitionStarts = new int[histogram.length + 1];
+    private void computePartitionStarts(int[] countByPartition) {
+        if (partitionStarts.length != countByPartition.length + 1) {
+            partitionStarts = new int[countByPartition.length + 1];
         }
-        for (int partition = 0; partition < histogram.length; partition++) {
-            partitionStarts[partition + 1] = partitionStarts[partition] + histogram[partition];
+        for (int partition = 0; partition < countByPartition.length; partition++) {
+            partitionStarts[partition + 1] = partitionStarts[partition] + countByPartition[partition];
         }
     }
 

@@ -39,7 +39,10 @@ final class SuccessorCollector {
     private int[] payloadOffsets;
     private int successorCount;
 
-    /** The batch for this chunk. Payloads go into it at once, and keys and origins at the chunk's end. */
+    /**
+     * The batch for this chunk. Keys and origins go into it at the chunk's end, when they can be sorted. Payloads go
+     * into it at once, because only their offsets are sorted.
+     */
     private SuccessorBatch batch;
 
     SuccessorCollector(Model model, int partitionBits) {
@@ -52,7 +55,7 @@ final class SuccessorCollector {
         this.keys = new long[keyWords * INITIAL_CAPACITY];
         this.origins = new long[INITIAL_CAPACITY];
         this.payloadOffsets = new int[hasPayloads ? INITIAL_CAPACITY : 0];
-        // A placeholder until the first beginChunk().
+        // Never filled: beginChunk() replaces it. It only keeps the field from being null.
         this.batch = new SuccessorBatch(keyWords, hasPayloads);
     }
 
@@ -81,21 +84,21 @@ final class SuccessorCollector {
     }
 
     /**
-     * Collects a successor whose payload is the {@code length} longs at {@code words[from]}. Its key is the pair of
-     * {@code hi} and {@code lo}, or only {@code lo} if keys have one word.
+     * Collects a successor whose payload is the {@code length} longs at {@code words[from]}. A key of one word is in
+     * {@code keyLow} alone.
      */
-    void add(long origin, long hi, long lo, long[] words, int from, int length) {
-        long hash = keyWords == 1 ? KeyHash.of(lo) : KeyHash.of(hi, lo);
-        boolean isNew = keyWords == 1 ? recentKeys.add(hash, lo) : recentKeys.add(hash, hi, lo);
+    void add(long origin, long keyHigh, long keyLow, long[] words, int from, int length) {
+        long hash = keyWords == 1 ? KeyHash.of(keyLow) : KeyHash.of(keyHigh, keyLow);
+        boolean isNew = keyWords == 1 ? recentKeys.add(hash, keyLow) : recentKeys.add(hash, keyHigh, keyLow);
         if (!isNew) {
             return;
         }
         int index = appendOrigin(origin, hash);
         if (keyWords == 1) {
-            keys[index] = lo;
+            keys[index] = keyLow;
         } else {
-            keys[2 * index] = hi;
-            keys[2 * index + 1] = lo;
+            keys[2 * index] = keyHigh;
+            keys[2 * index + 1] = keyLow;
         }
         if (hasPayloads) {
             payloadOffsets[index] = batch.appendPayload(words, from, length, payloadsVaryInLength);

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.model.explore.engine.keys.KeyHash;
 
 /**
  * Writes and reads the messages in which the workers of a parallel breadth-first search send each other newly found
- * states, the <em>successors</em>. {@link #encode} writes a message, and an instance is a cursor that reads one. A
- * message with n successors is an array of longs:
+ * states, the <em>successors</em>. The sender calls the static {@link #encode}. The receiver creates an instance, which
+ * remembers how far it has read. A message with n successors is an array of longs:
  *
  * <ol>
  *   <li>The number n.
@@ -28,8 +28,8 @@ final class SuccessorMessage {
     private final int payloadWords;
 
     /**
-     * The parents of a message's successors have consecutive positions among the states of their depth. This is the
-     * first position. The parent's index in an origin is relative to it.
+     * A message comes from expanding a run of consecutive states, the parents. This is the {@link StatePosition} of the
+     * first. If it is 200, and a successor's origin has the parent index 3, then that parent has position 203.
      */
     private final long firstParentPosition;
 
@@ -41,7 +41,7 @@ final class SuccessorMessage {
     private int nextIndex;
 
     /** The offset of that successor's payload. */
-    private int payloadOffset;
+    private int nextPayloadOffset;
 
     /** Starts to read a message. */
     SuccessorMessage(ShuffleMessage message, Model model) {
@@ -52,7 +52,7 @@ final class SuccessorMessage {
         this.words = message.words();
         this.count = (int) words[0];
         this.originsOffset = KEYS_OFFSET + count * keyWords;
-        this.payloadOffset = originsOffset + count;
+        this.nextPayloadOffset = originsOffset + count;
     }
 
     /** Encodes the successors of a batch whose indices are in [from, end). */
@@ -103,8 +103,8 @@ final class SuccessorMessage {
             }
             long origin = words[originsOffset + nextIndex];
             long parentPosition = firstParentPosition + SuccessorOrigin.parentIndexOf(origin);
-            inbox.add(words, keyOffset, payloadOffset, hash, parentPosition, origin);
-            payloadOffset += payloadLength(words, payloadOffset, payloadWords);
+            inbox.add(words, keyOffset, nextPayloadOffset, hash, parentPosition, origin);
+            nextPayloadOffset += payloadLength(words, nextPayloadOffset, payloadWords);
             nextIndex++;
         }
     }

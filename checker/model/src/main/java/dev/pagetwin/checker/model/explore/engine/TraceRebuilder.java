@@ -19,15 +19,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 final class TraceRebuilder {
-    /** Checks the state that was loaded into it last, and passes each successor of that state to a {@link Sink}. */
-    private final Expander expander;
-
-    private final SuccessorPicker picker;
+    private final Replayer replayer;
     private final ParentLookup parents;
 
     TraceRebuilder(Model model, ParentLookup parents) {
-        this.expander = model.expander();
-        this.picker = new SuccessorPicker(/* hasPayloads= */ model.payloadWords() != 0);
+        this.replayer = new Replayer(model);
         this.parents = parents;
     }
 
@@ -35,58 +31,19 @@ final class TraceRebuilder {
     SearchResult.Violation traceBadStateOrStep(FirstViolations found, int level) {
         if (found.hasBadState()) {
             ShortestTrace trace = replay(ordinalsLeadingTo(level, found.badStatePosition()));
-            loadPickedState();
-            return new SearchResult.Violation(requireRepeated(expander.violation()), trace, /* ofProgress= */ false);
+            return violation(replayer.findPropertyBrokenByState(), trace, /* isStall= */ false);
         }
         // No state is bad, but a step violates a property. The trace leads to the state before that step, and takes it.
         Deque<Integer> ordinals = ordinalsLeadingTo(level, found.badStepParentPosition());
         ordinals.addLast(found.badStepOrdinal());
         ShortestTrace trace = replay(ordinals);
-        return new SearchResult.Violation(requireRepeated(picker.propertyBrokenByStep), trace, /* ofProgress= */ false);
+        return violation(replayer.propertyBrokenByLastStep, trace, /* isStall= */ false);
     }
 
-    /** Builds the violation, with its trace, for a state that cannot make progress, as in a deadlock. */
+    /** Builds the violation, with its trace, for a <em>stall</em>: a state that cannot make progress. */
     SearchResult.Violation traceStall(int level, long position) {
         ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
-        loadPickedState();
-        // The expander reports a stall only while it expands the state. No successor is picked this time.
-        expander.expand(picker);
-        return new SearchResult.Violation(requireRepeated(picker.propertyBrokenByStall), trace, /* ofProgress= */ true);
-    }
-
-    /**
-     * Returns the name of the property that the replay has broken. The search saw a violation, so there must be one.
-     */
-    private static String requireRepeated(@Nullable String brokenProperty) {
-        if (brokenProperty == null) {
-            throw new TraceNotRepeated("the model's property check is not deterministic");
-        }
-        return brokenProperty;
-    }
-
-    /** Takes the steps with these ordinals. The first ordinal selects the initial state. */
-    private ShortestTrace replay(Deque<Integer> ordinals) {
-        picker.prepareToPick(ordinals.removeFirst());
-        expander.emitInitialStates(picker);
-        long[] initial = picker.pickedState();
-        List<ShortestTrace.Step> steps = new ArrayList<>();
-        for (int ordinal : ordinals) {
-            loadPickedState();
-            picker.prepareToPick(ordinal);
-            expander.expand(picker);
-            steps.add(new ShortestTrace.Step(picker.pickedAction, ordinal, picker.pickedState()));
-        }
-        return new ShortestTrace(initial, steps);
-    }
-
-    /** Loads the state that was picked last into the expander. */
-    private void loadPickedState() {
-        // Only the last step of a trace may violate a property, and nothing is loaded after such a step.
-        if (picker.propertyBrokenByStep != null) {
-            throw new TraceNotRepeated("the model's steps are not deterministic");
-        }
-        long[] state = picker.pickedState();
-        expander.load(state, 0, state.length);
+        return violation(replayer.findPropertyBrokenByStall(), trace, /* isStall= */ true);
     }
 
     private Deque<Integer> ordinalsLeadingTo(int lastLevel, long lastPosition) {
@@ -100,77 +57,138 @@ final class TraceRebuilder {
         return ordinals;
     }
 
-    /** Receives all steps from a state, and keeps only the one with the wanted ordinal. */
-    private static final class SuccessorPicker implements Sink {
-        private static final int NOT_PICKED = -1;
+    /**
+     * For the ordinals 0, 4, 2: starts at initial state 0, goes to its successor 4, and on to that one's successor 2.
+     */
+    private ShortestTrace replay(Deque<Integer> ordinals) {
+        long[] initial = replayer.goToInitialState(ordinals.removeFirst());
+        List<ShortestTrace.Step> steps = new ArrayList<>();
+        for (int ordinal : ordinals) {
+            steps.add(replayer.takeStep(ordinal));
+        }
+        return new ShortestTrace(initial, steps);
+    }
+
+    private static SearchResult.Violation violation(
+            @Nullable String brokenProperty, ShortestTrace trace, boolean isStall) {
+        // The search has seen a property break here, so the replay must see that too.
+        if (brokenProperty == null) {
+            throw new TraceNotRepeated("the model's property check is not deterministic");
+        }
+        return new SearchResult.Violation(brokenProperty, trace, isStall);
+    }
+
+    /**
+     * Walks through the model, one step at a time. An {@link Expander} cannot take a single step: it passes all steps
+     * from a state to a {@link Sink}. So this class is that sink. It counts the steps, and keeps only the wanted one.
+     */
+    private static final class Replayer implements Sink {
+        private static final int NO_ORDINAL = -1;
+        private static final int NO_ACTION = -1;
+
+        private final Expander expander;
 
         /** Whether states have a full encoding (payload) beside their key. If not, a state is its key of one long. */
         private final boolean hasPayloads;
 
-        private int wantedOrdinal;
+        private long[] currentState = {};
 
-        /** The ordinal of the step that is received next. */
-        private int ordinal;
+        /** The kind of the step that has led to the current state; {@link #NO_ACTION} while a step is awaited. */
+        private int lastAction;
 
-        /** The number for the kind of the picked step, or {@link #NOT_PICKED}. */
-        private int pickedAction;
-
-        private long[] pickedState = {};
-
-        /** The property that the picked step violates, or null. */
-        private @Nullable String propertyBrokenByStep;
-
-        /** The property that the expanded state violates by making no progress, or null. */
+        private @Nullable String propertyBrokenByLastStep;
         private @Nullable String propertyBrokenByStall;
 
-        private SuccessorPicker(boolean hasPayloads) {
-            this.hasPayloads = hasPayloads;
+        private int wantedOrdinal;
+
+        /** The number of steps that the running expansion has passed to this sink, and so the ordinal of the next. */
+        private int stepsReceived;
+
+        private Replayer(Model model) {
+            this.expander = model.expander();
+            this.hasPayloads = model.payloadWords() != 0;
         }
 
-        private void prepareToPick(int wanted) {
-            wantedOrdinal = wanted;
-            ordinal = 0;
-            pickedAction = NOT_PICKED;
+        private long[] goToInitialState(int ordinal) {
+            awaitStep(ordinal);
+            expander.emitInitialStates(this);
+            requireStepTaken();
+            return currentState;
         }
 
-        private long[] pickedState() {
-            if (pickedAction < 0) {
+        private ShortestTrace.Step takeStep(int ordinal) {
+            loadCurrentState();
+            awaitStep(ordinal);
+            expander.expand(this);
+            requireStepTaken();
+            return new ShortestTrace.Step(lastAction, ordinal, currentState);
+        }
+
+        /** The property that the current state violates, or null. */
+        private @Nullable String findPropertyBrokenByState() {
+            loadCurrentState();
+            return expander.violation();
+        }
+
+        /** The property that the current state violates by making no progress, or null. */
+        private @Nullable String findPropertyBrokenByStall() {
+            // The expander reports a stall only while it expands the state. So expand it, but take none of its steps.
+            loadCurrentState();
+            wantedOrdinal = NO_ORDINAL;
+            expander.expand(this);
+            return propertyBrokenByStall;
+        }
+
+        private void loadCurrentState() {
+            // A step that breaks a property leads to no state. The search went on from here, so it saw no such step.
+            if (propertyBrokenByLastStep != null) {
+                throw new TraceNotRepeated("the model's steps are not deterministic");
+            }
+            expander.load(currentState, 0, currentState.length);
+        }
+
+        private void awaitStep(int ordinal) {
+            wantedOrdinal = ordinal;
+            stepsReceived = 0;
+            lastAction = NO_ACTION;
+        }
+
+        private void requireStepTaken() {
+            if (lastAction == NO_ACTION) {
                 throw new TraceNotRepeated("the model's successors are not deterministic");
             }
-            return pickedState;
         }
 
-        private void pickIfWanted(int action, long[] state) {
-            if (ordinal == wantedOrdinal) {
-                pickedAction = action;
-                pickedState = state;
+        private void takeIfWanted(int action, long[] nextState) {
+            if (stepsReceived == wantedOrdinal) {
+                lastAction = action;
+                currentState = nextState;
             }
-            ordinal++;
+            stepsReceived++;
         }
 
         @Override
         public void successor(int action, long key) {
-            pickIfWanted(action, new long[] {key});
+            takeIfWanted(action, new long[] {key});
         }
 
         @Override
-        public void successor(int action, long hi, long lo, long[] words, int from, int length) {
-            // hi and lo are the halves of the state's key. A key of one long is in lo.
-            pickIfWanted(action, hasPayloads ? Arrays.copyOfRange(words, from, from + length) : new long[] {lo});
+        public void successor(int action, long keyHigh, long keyLow, long[] words, int from, int length) {
+            takeIfWanted(action, hasPayloads ? Arrays.copyOfRange(words, from, from + length) : new long[] {keyLow});
         }
 
         @Override
         public void selfLoop(int action) {
             // A step back to the same state has an ordinal too, but is never part of a shortest trace.
-            ordinal++;
+            stepsReceived++;
         }
 
         @Override
         public void violatingTransition(int action, String property) {
-            if (ordinal == wantedOrdinal) {
-                propertyBrokenByStep = property;
+            if (stepsReceived == wantedOrdinal) {
+                propertyBrokenByLastStep = property;
             }
-            pickIfWanted(action, /* state= */ new long[0]);
+            takeIfWanted(action, /* nextState= */ new long[0]);
         }
 
         @Override

@@ -23,12 +23,12 @@ public final class WorkerPool implements AutoCloseable {
     private final int workers;
 
     /** Runs all workers but number 0, which the calling thread runs. */
-    private final ExecutorService others;
+    private final ExecutorService backgroundThreads;
 
     /** A pool of this many workers. */
     public WorkerPool(int workers) {
         this.workers = workers;
-        this.others = Executors.newCachedThreadPool(task -> {
+        this.backgroundThreads = Executors.newCachedThreadPool(task -> {
             Thread thread = new Thread(task, "search");
             thread.setDaemon(true);
             return thread;
@@ -44,14 +44,14 @@ public final class WorkerPool implements AutoCloseable {
      */
     public void run(IntConsumer task) {
         Throwable failure = null;
-        List<FutureTask<Integer>> tasks = new ArrayList<>();
+        List<FutureTask<?>> tasks = new ArrayList<>();
         for (int i = 0; i < workers; i++) {
             int worker = i;
-            tasks.add(new FutureTask<>(() -> task.accept(worker), worker));
+            tasks.add(new FutureTask<>(Executors.callable(() -> task.accept(worker))));
         }
-        tasks.subList(1, workers).forEach(others::execute);
+        tasks.subList(1, workers).forEach(backgroundThreads::execute);
         tasks.get(0).run();
-        for (FutureTask<Integer> running : tasks) {
+        for (FutureTask<?> running : tasks) {
             try {
                 running.get();
             } catch (ExecutionException e) {
@@ -78,11 +78,13 @@ public final class WorkerPool implements AutoCloseable {
      * Runs the tasks 0 to {@code count - 1} on a new pool. Returns one supplier for each task that ran, in the order of
      * their numbers. A supplier returns its task's result, or throws what the task threw.
      *
-     * <p>No further task starts once a task has thrown, or has given a result for which {@code isLast} is true. All
+     * <p>No further task starts once a task has thrown, or has given a result for which {@code stopsAt} is true. All
      * tasks with lower numbers still finish, so up to that task the results do not depend on the number of threads.
+     *
+     * @param <T> a task's result. To the Checker Framework, {@code extends Object} means that it is never null
      */
     public static <T extends Object> List<Supplier<T>> inOrder(
-            int threads, int count, IntFunction<T> task, Predicate<T> isLast) {
+            int threads, int count, IntFunction<T> task, Predicate<T> stopsAt) {
         Map<Integer, Supplier<T>> results = new ConcurrentSkipListMap<>();
         AtomicInteger next = new AtomicInteger();
         // Each worker takes the next unclaimed index. Setting `next` to `count` keeps further tasks from starting.
@@ -92,7 +94,7 @@ public final class WorkerPool implements AutoCloseable {
                     try {
                         T result = task.apply(index);
                         results.put(index, () -> result);
-                        if (isLast.test(result)) {
+                        if (stopsAt.test(result)) {
                             next.set(count);
                         }
                     } catch (RuntimeException | Error e) {
@@ -109,6 +111,6 @@ public final class WorkerPool implements AutoCloseable {
 
     @Override
     public void close() {
-        others.shutdownNow();
+        backgroundThreads.shutdownNow();
     }
 }

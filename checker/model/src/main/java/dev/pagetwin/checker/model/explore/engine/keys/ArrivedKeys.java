@@ -8,13 +8,14 @@ import java.util.BitSet;
  * <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
  *
  * <p>The set is an open-addressing hash table with linear probing. It serves one level (depth) of the search. The keys
- * of earlier levels are kept in <em>runs</em>: plain arrays of keys, sorted by hash (see {@link SortedRuns}). In this
- * table, a higher hash selects a higher slot, so the table is almost sorted by hash too. Looking up all keys of a run,
- * or turning the table into a run, is therefore one sequential pass over memory.
+ * of earlier levels are kept in <em>runs</em>: plain arrays of keys, sorted by the low 32 bits of their hashes (see
+ * {@link SortedRuns}). The same bits choose a key's slot in this table, a higher value a higher slot. So the table is
+ * almost in the order of a run. Looking up all keys of a run, or turning the table into a run, is therefore one
+ * sequential pass over memory.
  */
 public final class ArrivedKeys {
-    /** The arrival number of a free slot. */
-    private static final int FREE = -1;
+    /** In {@link #arrivalNumbersPlusOne}, marks a free slot. */
+    private static final int FREE = 0;
 
     private static final int MIN_CAPACITY = 64;
 
@@ -32,7 +33,7 @@ public final class ArrivedKeys {
     /** The key in each slot, {@link #keyWords} longs per slot. */
     private long[] slots;
 
-    /** For each slot, the arrival number of its key plus 1. A new array of zeros thus means that all slots are free. */
+    /** For each slot, {@link #FREE} or the arrival number of its key plus 1. So in a new array, all slots are free. */
     private int[] arrivalNumbersPlusOne;
 
     private int size;
@@ -55,7 +56,7 @@ public final class ArrivedKeys {
     /** Adds the key at this offset; returns whether it is new. */
     public boolean add(long[] keys, int offset, long hash) {
         int slot = findSlot(keys, offset, hash);
-        if (isOccupied(slot)) {
+        if (isOccupiedFast(slot)) {
             return false;
         }
         put(slot, keys, offset, /* arrivalNumber= */ size);
@@ -71,10 +72,17 @@ public final class ArrivedKeys {
         return arrivalNumbersPlusOne[slot] - 1;
     }
 
-    /** Whether a slot holds a key. The first test is only a shortcut, which saves reading a second array. */
     private boolean isOccupied(int slot) {
+        return arrivalNumbersPlusOne[slot] != FREE;
+    }
+
+    /**
+     * The same as {@link #isOccupied}, but faster for a caller that reads the slot's key anyway. The key of a free slot
+     * is zero, so for any other key there is no need to read a second array.
+     */
+    private boolean isOccupiedFast(int slot) {
         boolean hasNonZeroKey = keyWords == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
-        return hasNonZeroKey || arrivalNumberAt(slot) != FREE;
+        return hasNonZeroKey || isOccupied(slot);
     }
 
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
@@ -91,7 +99,7 @@ public final class ArrivedKeys {
     /** Probes for a key of one word. */
     private int findSlot(long key, long hash) {
         int slot = homeSlot(hash);
-        while (slots[slot] != key && isOccupied(slot)) {
+        while (slots[slot] != key && isOccupiedFast(slot)) {
             slot = slotAfter(slot);
         }
         return slot;
@@ -100,7 +108,7 @@ public final class ArrivedKeys {
     /** Probes for a key of two words. */
     private int findSlot(long hi, long lo, long hash) {
         int slot = homeSlot(hash);
-        while (isOccupied(slot) && (slots[2 * slot] != hi || slots[2 * slot + 1] != lo)) {
+        while ((slots[2 * slot] != hi || slots[2 * slot + 1] != lo) && isOccupiedFast(slot)) {
             slot = slotAfter(slot);
         }
         return slot;
@@ -122,6 +130,7 @@ public final class ArrivedKeys {
     private void grow() {
         long wanted = 2L * capacity;
         if (wanted * keyWords > MAX_WORDS) {
+            // The option --shards divides a search on Spark among more tasks.
             throw new IllegalStateException("a partition has too many states: use more shards");
         }
         long[] oldSlots = slots;
@@ -130,11 +139,10 @@ public final class ArrivedKeys {
         slots = new long[capacity * keyWords];
         arrivalNumbersPlusOne = new int[capacity];
         for (int oldSlot = 0; oldSlot < oldNumbersPlusOne.length; oldSlot++) {
-            int arrivalNumber = oldNumbersPlusOne[oldSlot] - 1;
-            if (arrivalNumber != FREE) {
+            if (oldNumbersPlusOne[oldSlot] != FREE) {
                 int offset = oldSlot * keyWords;
                 int slot = findSlot(oldSlots, offset, KeyHash.ofKeyAt(oldSlots, offset, keyWords));
-                put(slot, oldSlots, offset, arrivalNumber);
+                put(slot, oldSlots, offset, /* arrivalNumber= */ oldNumbersPlusOne[oldSlot] - 1);
             }
         }
     }
@@ -148,7 +156,7 @@ public final class ArrivedKeys {
         for (long[] run : runs) {
             for (int offset = 0; offset < run.length; offset += keyWords) {
                 int slot = findSlot(run, offset, KeyHash.ofKeyAt(run, offset, keyWords));
-                if (arrivalNumberAt(slot) != FREE) {
+                if (isOccupied(slot)) {
                     found.set(arrivalNumberAt(slot));
                 }
             }
@@ -160,16 +168,15 @@ public final class ArrivedKeys {
     public long[] sortedRunWithout(BitSet excluded) {
         long[] run = new long[(size - excluded.cardinality()) * keyWords];
         int keysInRun = 0;
-        // Inserting is cheap if the keys come almost sorted, as they do in table order. The exception is a key whose
-        // probing has wrapped around: it has a high hash, but sits at the start of the table. Those keys are added
-        // last.
+        // Each key is inserted by insertion sort, which is cheap if the keys come almost sorted. In table order they
+        // do, except for the wrapped keys, which sit at the start of the table but belong at the end of the run.
         for (int slot = 0; slot < capacity; slot++) {
-            if (arrivalNumberAt(slot) != FREE && !isWrapped(slot) && !excluded.get(arrivalNumberAt(slot))) {
+            if (isOccupied(slot) && !isWrapped(slot) && !excluded.get(arrivalNumberAt(slot))) {
                 SortedRuns.insert(run, keysInRun++, slots, slot * keyWords, keyWords);
             }
         }
-        // All wrapped keys sit before the first free slot.
-        for (int slot = 0; arrivalNumberAt(slot) != FREE; slot++) {
+        // Now add the wrapped keys. Probing never passes a free slot, so they all sit before the first free slot.
+        for (int slot = 0; isOccupied(slot); slot++) {
             if (isWrapped(slot) && !excluded.get(arrivalNumberAt(slot))) {
                 SortedRuns.insert(run, keysInRun++, slots, slot * keyWords, keyWords);
             }
@@ -177,7 +184,10 @@ public final class ArrivedKeys {
         return run;
     }
 
-    /** Whether probing for the key in this occupied slot wrapped around the end of the table. */
+    /**
+     * Whether probing for the key in this occupied slot wrapped around the end of the table. For example, in a table of
+     * 64 slots, the key's home slot 63 was taken, so it went into slot 0.
+     */
     private boolean isWrapped(int slot) {
         return homeSlot(KeyHash.ofKeyAt(slots, slot * keyWords, keyWords)) > slot;
     }
