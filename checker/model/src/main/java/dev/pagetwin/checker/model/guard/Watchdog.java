@@ -53,7 +53,8 @@ public final class Watchdog {
         /**
          * Ends the test by throwing, because this step is stuck in the method {@code stuckIn}.
          *
-         * @throws RuntimeException always. Usually it is an {@code UnshrunkFailure}, which reports the steps so far
+         * @throws RuntimeException an {@code UnshrunkFailure}, which reports the steps so far. A report must name the
+         *     design under test, so if that is not known, nothing is thrown and the test goes on
          */
         void giveUp(StackTraceElement stuckIn);
     }
