@@ -37,7 +37,7 @@ public final class BlockReservation {
             new Formula("v3", RfcBlockRange.V3::new),
             new Formula("ours", BlockRange::new));
 
-    /** A first PFN for a region that is not a multiple of 32, the number of data pages per tag storage page. */
+    /** PFN 16. A region that starts here is unaligned, since each tag storage page covers 32 data pages. */
     static final int UNALIGNED_START = Region.RATIO / 2;
 
     private BlockReservation() {}
@@ -57,11 +57,13 @@ public final class BlockReservation {
         /** Compares the blocks that this formula reserves for an allocation with the blocks that it needs. */
         public Reserved reserved(Region region, int firstPfn, int pages) {
             BlockRange range = rangeIn(region);
+            int firstBlock = range.first(firstPfn);
+            int blockCount = range.count(firstPfn, pages);
+            // The sets name a block by its first PFN.
             Set<Integer> reserved = new HashSet<>();
-            // The formula gives the number of the first block and a count. start() turns a block number into a PFN.
-            for (int i = 0; i < range.count(firstPfn, pages); i++) {
-                int blockNumber = range.first(firstPfn) + i;
-                reserved.add(range.start(blockNumber));
+            for (int i = 0; i < blockCount; i++) {
+                int pfnOfBlock = range.start(firstBlock + i);
+                reserved.add(pfnOfBlock);
             }
             // Blocks.of() is the specification's answer: the blocks that are really needed.
             Set<Integer> needed =
@@ -120,10 +122,10 @@ public final class BlockReservation {
         public int pagesPastEnd(Formula formula) {
             Region region = region();
             BlockRange range = formula.rangeIn(region);
-            // The PFN just after the last reserved block.
-            int end = range.start(range.first(firstPfn) + range.count(firstPfn, pages()));
+            int blockAfterLast = range.first(firstPfn) + range.count(firstPfn, pages());
+            int endOfReservation = range.start(blockAfterLast);
             int endOfTagStorage = region.tagStart() + region.tagPages();
-            return Math.max(end - endOfTagStorage, 0);
+            return Math.max(endOfReservation - endOfTagStorage, 0);
         }
     }
 

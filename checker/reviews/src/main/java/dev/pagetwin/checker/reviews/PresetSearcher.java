@@ -58,8 +58,8 @@ final class PresetSearcher {
 
     /** Searches the bug's preset for that bug alone. */
     Answer searchForBug(SeededBug bug) {
-        // Compare.RESULTS means that only a wrong result of a step counts, and not a wrong internal state.
-        if (bug.compare() == Compare.RESULTS) {
+        boolean mustShowAsWrongResult = bug.compare() == Compare.RESULTS;
+        if (mustShowAsWrongResult) {
             return searchAtRandom(bug);
         }
         ExplorationSettings forThisBugOnly = searchSettings(bug.design(), bug.preset())
@@ -86,7 +86,7 @@ final class PresetSearcher {
 
     /** The settings for an exhaustive search of a design in a preset. */
     private static ExplorationSettings searchSettings(Design design, String presetName) {
-        // The design decides when tags are saved and zeroed, so its options replace the preset's.
+        // A "profile" says when tags are saved and zeroed. The design decides that, and not the preset.
         Preset preset = DesignPresets.withProfileOfDesign(Presets.get(presetName), design);
         // With symmetry, the search treats states as equal if they differ only in their numbering. That is valid only
         // if the design keeps no other state than the saved tags of each swap slot.
@@ -127,6 +127,7 @@ final class PresetSearcher {
         if (explored.ignoredFailures() > 0) {
             return "another bug hides some states; explore shows it";
         }
+        // The tests above have passed, so progress is unproven only if some state could not be decided.
         if (!explored.provesProgress()) {
             return "the search for deadlocks reached its limit";
         }

@@ -62,7 +62,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
                 return checker.judgeFinishedStep(op, before, implResult, number);
             }
 
-            // withActualTags() returns its argument if no page has other tags in the implementation.
+            // specWithActualTags() returns its argument if no page has other tags in the implementation.
             Machine withActualTags = impl.abstraction().withActualTags(spec);
             boolean tagsDiffer = withActualTags != spec;
             boolean isDifferenceForbidden = tagsDiffer && !compare.permitsDesignChoices();

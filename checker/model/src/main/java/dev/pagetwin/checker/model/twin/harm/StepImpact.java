@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param harm the user-visible effect of the step, or null if it has none
  */
 record StepImpact(Machine state, @Nullable Harm harm) {
-    /** User-space calls that never change stored values, even if they succeed when they should fail. */
+    /** Calls that are taken to keep the stored values, even if they succeed when they should fail. */
     private static final Set<String> CALLS_THAT_STORE_NOTHING =
             Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
 
@@ -41,7 +41,7 @@ record StepImpact(Machine state, @Nullable Harm harm) {
         if (harmInResult != null) {
             return new StepImpact(before, harmInResult);
         }
-        Machine ghostSource = findStateWithValidGhost(op, before, specOutcome, implResult);
+        Machine ghostSource = chooseGhostSource(op, before, specOutcome, implResult);
         if (ghostSource == null) {
             return null;
         }
@@ -50,16 +50,21 @@ record StepImpact(Machine state, @Nullable Harm harm) {
             Harm harm = HarmFinder.findHarm(before, impl.events(), after, impl.readAccounting(ghostSource), stores);
             return new StepImpact(after, harm);
         } catch (Throwable e) {
-            // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
-            CaughtExceptions.findRealFailure(e);
+            rethrowIfPagetwinIsAtFault(e);
+            // The implementation's state is too corrupt to evaluate.
             return null;
         }
     }
 
+    private static void rethrowIfPagetwinIsAtFault(Throwable e) {
+        // Throws if pagetwin has met one of its limits, or has filled the heap. Any other failure is dropped.
+        CaughtExceptions.findRealFailure(e);
+    }
+
     private static @Nullable Harm findHarmInResult(Op op, Result specResult, String implResult) {
         OpKind kind = Ops.kindOf(op);
-        // The actor is whoever starts the operation. If that is user space, it sees the returned value.
-        boolean returnsValueToUser = kind.actor() != Actor.KERNEL && specResult instanceof Result.Value;
+        boolean isStartedByUser = kind.actor() != Actor.KERNEL;
+        boolean returnsValueToUser = isStartedByUser && specResult instanceof Result.Value;
         if (returnsValueToUser && !implResult.equals(specResult.text())) {
             return Harms.wrongResult(kind.name(), specResult.text(), implResult);
         }
@@ -75,28 +80,35 @@ record StepImpact(Machine state, @Nullable Harm harm) {
                 .anyMatch(arg -> arg.name().equals("busy") && Boolean.TRUE.equals(arg.of(op)));
     }
 
-    /** A state whose ghost state says what user space has stored after the step; null if that is unclear. */
-    private static @Nullable Machine findStateWithValidGhost(
-            Op op, Machine before, Outcome specOutcome, String implResult) {
+    /**
+     * Chooses the specification's state from which to take the ghost state: the one after the step, or the one before
+     * it. Returns null if neither is sure to say what user space has stored by now.
+     */
+    private static @Nullable Machine chooseGhostSource(Op op, Machine before, Outcome specOutcome, String implResult) {
         if (implResult.equals(specOutcome.result().text())) {
             return specOutcome.machine();
         }
         // The results differ. The old ghost state is still valid if the step cannot have changed what is stored.
         boolean keepsStoredValues = storesNothing(op, ValueText.parseResult(implResult))
-                && !before.mms().any(mm -> movesContent(mm.call()));
+                && !before.mms().any(mm -> mayChangeContent(mm.call()));
         return keepsStoredValues ? before : null;
     }
 
     private static boolean storesNothing(Op op, @Nullable Result implResult) {
-        boolean refused = implResult instanceof Result.Failed || implResult instanceof Result.Rejected;
-        // path() is the name of the system call or kernel path to which the step belongs.
-        return refused
-                || Ops.kindOf(op).actor() != Actor.PROGRAM
-                || CALLS_THAT_STORE_NOTHING.contains(Ops.kindOf(op).path());
+        if (implResult instanceof Result.Failed || implResult instanceof Result.Rejected) {
+            return true;
+        }
+        OpKind kind = Ops.kindOf(op);
+        boolean isReadOrKernelWork = kind.actor() == Actor.OBSERVATION || kind.actor() == Actor.KERNEL;
+        String callName = kind.path();
+        return isReadOrKernelWork || CALLS_THAT_STORE_NOTHING.contains(callName);
     }
 
-    /** Whether a call in progress, such as a fork or an munmap, changes which values are stored at which addresses. */
-    private static boolean movesContent(@Nullable Call call) {
+    /**
+     * Whether a call in progress may change what a process reads at an address. An munmap removes content, a fork
+     * copies it, an mremap moves it, and an mprotect may clear tags.
+     */
+    private static boolean mayChangeContent(@Nullable Call call) {
         return call instanceof Call.Zapping
                 || call instanceof Call.Forking
                 || call instanceof Call.Moving

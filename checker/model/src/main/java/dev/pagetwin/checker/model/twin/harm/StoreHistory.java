@@ -34,8 +34,8 @@ public final class StoreHistory {
     static final Set<Kind> ANY_KIND = Set.of(Kind.values());
 
     /**
-     * Stands for the value of a racing store, which another CPU makes in the middle of a step. In the model, such a
-     * store writes the value that is already there. So it matches any value.
+     * Matches every value. This is recorded for a store that another CPU makes in the middle of a step. Such a store
+     * has no value of its own: it writes back whatever the page holds, just to dirty the PTE.
      */
     private static final int ANY_VALUE = -1;
 
@@ -87,10 +87,10 @@ public final class StoreHistory {
 
     /** Whether a process has stored a value at an address. */
     public boolean hasStored(Kind kind, MmId process, Va va, int value) {
-        return hasMatchingWrite(kind, value, write -> write.covers(process, va));
+        return containsValue(kind, value, write -> write.covers(process, va));
     }
 
-    private boolean hasMatchingWrite(Kind kind, int value, Predicate<Write> isAtPlace) {
+    private boolean containsValue(Kind kind, int value, Predicate<Write> isAtPlace) {
         return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && isAtPlace.test(write));
     }
 
@@ -99,25 +99,25 @@ public final class StoreHistory {
      * least one of its tags. Only stores of the given kinds count.
      */
     boolean hasStoredContent(Set<Kind> kinds, MmId process, Va va, Content expected) {
-        return hasWrittenPartOf(kinds, expected, write -> write.covers(process, va));
+        return containsPartOf(kinds, expected, write -> write.covers(process, va));
     }
 
     /**
-     * Like {@code hasStoredContent}, but for a page of the shared shmem file. Any process may have stored to that page
+     * Like {@link #hasStoredContent}, but for a page of the shared shmem file. Any process may have stored to that page
      * at any address, so every store counts.
      */
     boolean hasStoredSharedContent(Set<Kind> kinds, Content expected) {
-        return hasWrittenPartOf(kinds, expected, write -> true);
+        return containsPartOf(kinds, expected, write -> true);
     }
 
-    private boolean hasWrittenPartOf(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
-        if (kinds.contains(Kind.DATA) && hasMatchingWrite(Kind.DATA, expected.data(), isAtPlace)) {
+    private boolean containsPartOf(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
+        if (kinds.contains(Kind.DATA) && containsValue(Kind.DATA, expected.data(), isAtPlace)) {
             return true;
         }
         return kinds.contains(Kind.TAGS)
                 && IntStream.range(0, expected.tags().granules())
                         .map(expected.tags()::get)
                         .distinct()
-                        .anyMatch(tag -> hasMatchingWrite(Kind.TAGS, tag, isAtPlace));
+                        .anyMatch(tag -> containsValue(Kind.TAGS, tag, isAtPlace));
     }
 }

@@ -66,10 +66,7 @@ public final class Abstraction {
         return buildMachine(spec, id -> frames.pageWithTolerances(id, spec));
     }
 
-    /**
-     * Like {@link #machine(Machine)}, but each page has the tags that it really has. The tolerances for tags that are
-     * restored early or late do not apply.
-     */
+    /** Like {@link #machine(Machine)}, but does not hide that a page from swap has got its tags early or late. */
     public Machine machineWithActualTags(Machine spec) {
         return buildMachine(spec, id -> frames.actualPage(id.index()));
     }
@@ -79,18 +76,18 @@ public final class Abstraction {
         // The swap slots in which the implementation differs. All other slots are taken from the specification.
         Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
         // IdMap.of() calls its function for each id, and leaves out the ids for which the function returns null.
-        Bounds ids = spec.bounds();
+        Bounds sizes = spec.bounds();
         return new Machine(
-                ids,
-                /* mms= */ IdMap.of(ids.mmIds(), id -> view.alive(id.index()) ? addressSpaces.mm(id, spec) : null),
+                sizes,
+                /* mms= */ IdMap.of(sizes.mmIds(), id -> view.alive(id.index()) ? addressSpaces.mm(id, spec) : null),
                 new SharedFile(
-                        IdMap.of(ids.offsetIds(), id -> fileEntry(id.index())),
+                        IdMap.of(sizes.offsetIds(), id -> fileEntry(id.index())),
                         spec.file().ghost()),
-                /* folios= */ IdMap.of(ids.pfns(), id -> frames.folioAt(id.index())),
-                /* pages= */ IdMap.of(ids.pfns(), pages::apply),
+                /* folios= */ IdMap.of(sizes.pfns(), id -> frames.folioAt(id.index())),
+                /* pages= */ IdMap.of(sizes.pfns(), pages::apply),
                 SlotOverlay.slots(bounds, spec, differing),
                 SlotOverlay.tagStore(bounds, spec, differing),
-                /* devices= */ IdMap.of(ids.deviceIds(), id -> view.deviceState(id.index())));
+                /* devices= */ IdMap.of(sizes.deviceIds(), id -> view.deviceState(id.index())));
     }
 
     /** The page or swap slot at an offset of the implementation's shmem file; null for a hole. */
@@ -108,7 +105,10 @@ public final class Abstraction {
         return counters.accounting(spec);
     }
 
-    /** Describes each set of saved tags that the implementation keeps although nothing needs it. */
+    /**
+     * Describes each set of saved tags that the implementation keeps although nothing needs it. The list also has
+     * each block of tag storage that wrongly holds tags and ordinary data at once.
+     */
     public List<String> leakedTags() {
         return counters.leakedTags();
     }
@@ -120,7 +120,7 @@ public final class Abstraction {
 
     /**
      * Reads what the tolerances hide: the tag memory of every frame, even an untagged one, and the data and saved tags
-     * of every swap slot, even an unused one. Each call overwrites and returns the same object.
+     * of every swap slot, even an unused one. The result is a reused buffer, which is valid until the next call.
      */
     public HiddenState hiddenState() {
         return hiddenStateReader.read();
@@ -159,8 +159,7 @@ public final class Abstraction {
      * A cheaper comparison, only of the memory that is reserved on demand to hold tags. That memory is divided into
      * blocks. This method compares which pages have a reservation, and how many pages use each block.
      *
-     * <p>A block that wrongly holds tags and ordinary data at once is listed in {@link #leakedTags}. This method checks
-     * that list too, because the error may have vanished by the next full comparison.
+     * <p>{@link #leakedTags} is checked too, because a misused block may look right again by the next full comparison.
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {

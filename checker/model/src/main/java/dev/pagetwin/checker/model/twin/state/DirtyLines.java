@@ -15,8 +15,7 @@ import java.util.List;
  * <em>tag lines</em> of those pages, or as the block's own <em>data lines</em>. Before a block changes its use, the
  * lines of the old use must be cleaned. Otherwise a later eviction overwrites the new content.
  *
- * <p>A cache may keep a line forever, so a written line counts as dirty until software cleans it. A parameter
- * {@code block} is the PFN of the block's first frame.
+ * <p>A cache may keep a line forever, so a written line counts as dirty until software cleans it.
  */
 final class DirtyLines {
     /** The flag for a block with dirty data lines. It is kept at the block's first frame. */
@@ -25,10 +24,7 @@ final class DirtyLines {
     /** The flag for a page whose tags are in dirty lines. It is kept at that page. */
     private static final byte TAGS = 2;
 
-    /**
-     * The layout of memory. A region has pages from {@code memStart()} on. Their tags are stored in {@code tagPages()}
-     * frames from {@code tagStart()} on, in blocks of {@code block()} frames.
-     */
+    /** The layout of memory. Each region has a range of pages, and a range of frames that store their tags. */
     private final List<TagRegion> regions;
 
     /** The flags of each frame. Empty without dynamic tag storage. */
@@ -39,7 +35,8 @@ final class DirtyLines {
         regions = geometry.regions();
         dirty = new byte[regions.isEmpty() ? 0 : geometry.frames()];
         for (TagRegion region : regions) {
-            for (int offset = 0; offset < region.tagPages(); offset += region.block()) {
+            int framesPerBlock = region.block();
+            for (int offset = 0; offset < region.tagPages(); offset += framesPerBlock) {
                 dirty[region.tagStart() + offset] = DATA;
             }
         }
@@ -50,7 +47,8 @@ final class DirtyLines {
         for (TagRegion region : regions) {
             int offset = frame - region.tagStart();
             if (offset >= 0 && offset < region.tagPages()) {
-                int blockStart = frame - offset % region.block();
+                int framesPerBlock = region.block();
+                int blockStart = frame - offset % framesPerBlock;
                 dirty[blockStart] |= DATA;
             }
         }
@@ -61,8 +59,8 @@ final class DirtyLines {
     }
 
     /** Cleans the data lines of all frames of a block. */
-    void cleanData(int block) {
-        dirty[block] &= ~DATA;
+    void cleanData(int blockStart) {
+        dirty[blockStart] &= ~DATA;
     }
 
     /** Cleans the tag lines of a page. */
@@ -71,23 +69,24 @@ final class DirtyLines {
     }
 
     /** Whether any frame of a block has dirty data lines. */
-    boolean hasDirtyData(int block) {
-        return (dirty[block] & DATA) != 0;
+    boolean hasDirtyData(int blockStart) {
+        return (dirty[blockStart] & DATA) != 0;
     }
 
     /**
      * Among the pages whose tags this block stores, finds the first with dirty tag lines. Free pages count too. Returns
      * {@link Ids#NO_PFN} if there is none.
      */
-    int firstWithDirtyTags(int block) {
+    int firstWithDirtyTags(int blockStart) {
         for (TagRegion region : regions) {
-            int offset = block - region.tagStart();
+            int offset = blockStart - region.tagStart();
             if (offset < 0 || offset >= region.tagPages()) {
                 continue;
             }
-            // Each frame of tag storage holds the tags of ratio() pages, and a block holds the tags of span() pages.
-            int first = region.memStart() + offset * region.ratio();
-            for (int pfn = first; pfn < first + region.span() && region.holds(pfn); pfn++) {
+            int pagesPerTagFrame = region.ratio();
+            long pagesPerBlock = region.span();
+            int first = region.memStart() + offset * pagesPerTagFrame;
+            for (int pfn = first; pfn < first + pagesPerBlock && region.holds(pfn); pfn++) {
                 if ((dirty[pfn] & TAGS) != 0) {
                     return pfn;
                 }

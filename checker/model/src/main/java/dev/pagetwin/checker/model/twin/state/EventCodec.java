@@ -25,7 +25,7 @@ final class EventCodec {
         /** All tags of a page were written: PFN. */
         TAGS_WRITTEN,
         /** {@code PG_mte_tagged} was set: PFN. */
-        FLAG_SET,
+        TAGGED_FLAG_SET,
         /** Tags were written for a page that has no tag storage reserved: PFN. */
         TAGS_WRITTEN_WITHOUT_STORAGE,
         /** A block was reserved for tags: its first PFN, and whether the cache still has dirty data of the block. */
@@ -59,47 +59,47 @@ final class EventCodec {
 
     private EventCodec() {}
 
-    static void append(LongArrayList log, EventType type, int first, int second, long third, long fourth) {
+    static void append(LongArrayList log, EventType type, int arg1, int arg2, long arg3, long arg4) {
         log.add(type.ordinal());
-        log.add(first);
-        log.add(second);
-        log.add(third);
-        log.add(fourth);
+        log.add(arg1);
+        log.add(arg2);
+        log.add(arg3);
+        log.add(arg4);
     }
 
     /** Decodes the event that begins at this index of the log. {@link EventType} lists its four arguments. */
     static HardwareEvent decode(LongArrayList log, int at, Bounds bounds) {
-        int first = (int) log.get(at + 1);
-        int second = (int) log.get(at + 2);
-        long third = log.get(at + 3);
-        long fourth = log.get(at + 4);
+        int arg1 = (int) log.get(at + 1);
+        int arg2 = (int) log.get(at + 2);
+        long arg3 = log.get(at + 3);
+        long arg4 = log.get(at + 4);
         EventType type = EventType.values()[(int) log.get(at)];
         return switch (type) {
-            case ALLOCATED -> new HardwareEvent.Allocated(Pfn.of(first));
-            case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(first));
-            case FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(first));
-            case TAGS_WRITTEN_WITHOUT_STORAGE -> new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(first));
+            case ALLOCATED -> new HardwareEvent.Allocated(Pfn.of(arg1));
+            case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(arg1));
+            case TAGGED_FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(arg1));
+            case TAGS_WRITTEN_WITHOUT_STORAGE -> new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(arg1));
             case BLOCK_RESERVED -> {
-                boolean hasDirtyData = second == 1;
-                yield new HardwareEvent.BlockReserved(Pfn.of(first), hasDirtyData);
+                boolean hasDirtyData = arg2 == 1;
+                yield new HardwareEvent.BlockReserved(Pfn.of(arg1), hasDirtyData);
             }
             case BLOCK_RELEASED -> {
-                Pfn pageWithDirtyTags = PageAbstraction.pfnOrNull(second);
-                yield new HardwareEvent.BlockReleased(Pfn.of(first), pageWithDirtyTags);
+                Pfn pageWithDirtyTags = PageAbstraction.pfnOrNull(arg2);
+                yield new HardwareEvent.BlockReleased(Pfn.of(arg1), pageWithDirtyTags);
             }
-            case MIGHT_SLEEP -> new HardwareEvent.MightSleep(/* atomic= */ first == 1);
+            case MIGHT_SLEEP -> new HardwareEvent.MightSleep(/* atomic= */ arg1 == 1);
             case PTE_WRITTEN, PMD_WRITTEN -> {
                 int pages = type == EventType.PMD_WRITTEN ? 1 << bounds.order() : 1;
                 // A translation is a decoded PTE, and is null if the PTE is invalid.
-                HardwareEvent.Translation before = PteAbstraction.translation(bounds, third);
-                HardwareEvent.Translation after = PteAbstraction.translation(bounds, fourth);
-                yield new HardwareEvent.PteWritten(MmId.of(first), Va.of(second), pages, before, after);
+                HardwareEvent.Translation before = PteAbstraction.translation(bounds, arg3);
+                HardwareEvent.Translation after = PteAbstraction.translation(bounds, arg4);
+                yield new HardwareEvent.PteWritten(MmId.of(arg1), Va.of(arg2), pages, before, after);
             }
             case FLUSHED -> {
-                boolean reachesDevices = fourth == 1;
-                yield flush(first, second, (int) third, reachesDevices ? ALL_AGENTS : ALL_CPUS);
+                boolean reachesDevices = arg4 == 1;
+                yield flush(arg1, arg2, (int) arg3, reachesDevices ? ALL_AGENTS : ALL_CPUS);
             }
-            case FLUSHED_LOCALLY -> flush(first, second, (int) third, ALL_BUT_OTHER_CPU);
+            case FLUSHED_LOCALLY -> flush(arg1, arg2, (int) arg3, ALL_BUT_OTHER_CPU);
         };
     }
 

@@ -66,33 +66,26 @@ public final class EventLog extends EventRecorder {
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             HardwareEvent event = EventCodec.decode(log, at, bounds);
             events.add(event);
-            if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written) {
-                addStateOfNewBlock(written, blocksSeen, blockStates);
+            if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written && !isPmdWrite(written)) {
+                boolean isNewBlock = blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
+                // The block of a process that has exited has no state.
+                HardwareEvent blockState = isNewBlock ? ptes.blockAround(written) : null;
+                if (blockState != null) {
+                    blockStates.add(blockState);
+                }
             }
         }
         events.addAll(blockStates);
         return events;
     }
 
-    /** Adds the state of the contpte block around a written PTE, unless that block was seen before. */
-    private void addStateOfNewBlock(
-            HardwareEvent.PteWritten written, Set<Integer> blocksSeen, List<HardwareEvent> blockStates) {
-        boolean isPmdWrite = written.pages() != 1;
-        if (isPmdWrite) {
-            return;
-        }
-        boolean isNewBlock = blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
-        if (isNewBlock) {
-            // Null if the process has exited.
-            HardwareEvent blockState = ptes.blockAround(written);
-            if (blockState != null) {
-                blockStates.add(blockState);
-            }
-        }
+    private static boolean isPmdWrite(HardwareEvent.PteWritten written) {
+        return written.pages() != 1;
     }
 
     /** The event in which hardware has set a PTE's young or dirty bit for the other CPU, or null if it has not. */
     public HardwareEvent.@Nullable Marked hardwareUpdate() {
+        // The other CPU makes only one access. If that is a load or store, the update is its only event.
         return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
 
@@ -120,7 +113,7 @@ public final class EventLog extends EventRecorder {
         if (!ptes.usesContpte()) {
             return;
         }
-        // With contpte, decode() also reads the contpte block around each written PTE.
+        // With contpte, decode() also reads the block around each written PTE. pteWrites() would allocate a list.
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             if (EventCodec.isPteWrite(log, at)) {
                 int mm = EventCodec.mmOfPteWrite(log, at);

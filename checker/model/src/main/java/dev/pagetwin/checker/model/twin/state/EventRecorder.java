@@ -76,12 +76,12 @@ public abstract class EventRecorder implements HardwareListener {
     }
 
     /** Appends an event to the log, or aborts the step if it has had too many. */
-    private void add(EventType type, int first, int second, long third, long fourth) {
+    private void add(EventType type, int arg1, int arg2, long arg3, long arg4) {
         eventsOfStep++;
         if (eventsOfStep > maxEventsOfStep) {
             throw HangDetector.abortAsHang();
         }
-        EventCodec.append(log, type, first, second, third, fourth);
+        EventCodec.append(log, type, arg1, arg2, arg3, arg4);
     }
 
     // ---- events for the log. Unused arguments are 0.
@@ -98,7 +98,7 @@ public abstract class EventRecorder implements HardwareListener {
 
     @Override
     public void flagSet(int pfn) {
-        add(EventType.FLAG_SET, pfn);
+        add(EventType.TAGGED_FLAG_SET, pfn);
     }
 
     @Override
@@ -145,6 +145,7 @@ public abstract class EventRecorder implements HardwareListener {
 
     // ---- writes and cleaning, which only change the dirty cache lines
 
+    /** Unlike {@link #tagsWritten}, this also reports the write of only some tags, if the page has tag storage. */
     @Override
     public void tagsWrittenInStorage(int pfn) {
         dirtyLines.tagsWritten(pfn);
@@ -171,24 +172,24 @@ public abstract class EventRecorder implements HardwareListener {
 
     // ---- events of the other CPU in a race
 
+    /** Hardware has made a PTE young, and perhaps dirty. */
     @Override
     public void marked(int mm, int va, boolean dirty, long newPte) {
-        // Hardware has made a PTE young, and perhaps dirty.
         raceEvents.add(new HardwareEvent.Marked(Va.of(va), dirty, PteCodec.isCont(newPte)));
         stepListener.hardwareMarks(MmId.of(mm), Va.of(va), dirty);
     }
 
+    /** The PTE has held this value at some moment while the other CPU was reading PTEs without a lock. */
     @Override
     public void pteValueDuringLocklessRead(int va, long pte) {
-        // The other CPU is reading PTEs without a lock. This is one of the values that the PTE had meanwhile.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.Held(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
         }
     }
 
+    /** The other CPU's lockless read ({@code ptep_get_lockless}) has returned this PTE. */
     @Override
     public void readLockless(int va, long pte) {
-        // The other CPU's lockless read (ptep_get_lockless) has returned this PTE.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), PteAbstraction.validTranslation(bounds, pte)));
         }

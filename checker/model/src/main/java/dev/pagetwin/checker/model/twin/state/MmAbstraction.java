@@ -49,13 +49,19 @@ final class MmAbstraction {
             Va va = Va.of(i);
             Pte expected = specified.ptes().get(va);
             Pte actual = pte(mm, va.index());
-            boolean pteAgrees = Objects.equals(actual, expected)
-                    || Objects.equals(ContpteTolerance.apply(view, id, actual, expected, spec), expected);
-            if (!pteAgrees || !agreesOnVmaPinAndPmd(mm, va, specified, spec)) {
+            if (!agreesOnPte(id, actual, expected, spec) || !agreesOnVmaPinAndPmd(mm, va, specified, spec)) {
                 return false;
             }
         }
         return Objects.equals(CallAbstraction.callInProgress(view, mm), specified.call());
+    }
+
+    private boolean agreesOnPte(MmId id, @Nullable Pte actual, @Nullable Pte expected, Machine spec) {
+        if (Objects.equals(actual, expected)) {
+            return true;
+        }
+        Pte withoutHarmlessDifferences = ContpteTolerance.apply(view, id, actual, expected, spec);
+        return Objects.equals(withoutHarmlessDifferences, expected);
     }
 
     private boolean agreesOnVmaPinAndPmd(int mm, Va va, Mm specified, Machine spec) {
@@ -91,7 +97,6 @@ final class MmAbstraction {
 
     private @Nullable PinnedPage pin(int mm, int va) {
         Pfn page = PageAbstraction.pfnOrNull(view.pinnedPage(mm, va));
-        // A pin is "placed" as long as the process has neither unmapped nor moved the page.
         return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.isPinnedPageInPlace(mm, va));
     }
 

@@ -85,8 +85,7 @@ final class PageAbstraction {
         if (state != TagState.TAGGED) {
             return new Page(data, Tags.zero(tags.length), state, exclusive, hasTagStorage);
         }
-        // Fills "tags", and uses packedTags as scratch space.
-        view.tags(pfn, packedTags, tags);
+        view.tags(pfn, /* packed= */ packedTags, /* tagsOut= */ tags);
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, hasTagStorage);
     }
 
@@ -144,7 +143,9 @@ final class PageAbstraction {
             for (int i = 0; i < pages; i++) {
                 Pfn id = head.plus(i);
                 if (!agreesOnFrame(id, spec)) {
-                    updated = updated.withPage(id, Refinement.withTagsOf(actualPage(id.index()), spec.page(id)));
+                    Page withActualTags =
+                            Refinement.withTagsOf(/* designPage= */ actualPage(id.index()), spec.page(id));
+                    updated = updated.withPage(id, withActualTags);
                 }
             }
         }

@@ -45,13 +45,14 @@ public final class PteAbstraction {
 
     /** Decodes a raw PTE that is known to be valid. */
     static HardwareEvent.Translation validTranslation(Bounds bounds, long pte) {
+        // The two differ for a writable PTE that is still clean.
+        boolean softwareAllowsWrites = PteCodec.prot(pte) == Prot.RW;
+        boolean hardwareAllowsWrites = PteCodec.isWritableAndDirty(pte);
         return new HardwareEvent.Translation(
                 PteCodec.isZero(pte) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(pte)),
                 PteCodec.isCont(pte),
-                // "writable" is whether software allows writes, and "writes" is whether hardware allows them. The two
-                // differ for a writable PTE that is still clean.
-                /* writable= */ PteCodec.prot(pte) == Prot.RW,
-                /* writes= */ PteCodec.isWritableAndDirty(pte),
+                softwareAllowsWrites,
+                hardwareAllowsWrites,
                 PteCodec.isTagged(pte),
                 PteCodec.isDirty(pte),
                 PteCodec.isYoung(pte));
@@ -91,7 +92,7 @@ public final class PteAbstraction {
         return view.alive(mm.index()) && PteCodec.isCont(view.rawPte(mm.index(), va.index()));
     }
 
-    /** A number that identifies the contpte block of a PTE among the blocks of all processes. */
+    /** A key that is equal for two PTEs exactly if they are in the same contpte block of the same process. */
     static int blockNumber(Bounds bounds, MmId mm, Va va) {
         return mm.index() * bounds.vas() + startOfBlock(bounds, va.index());
     }
@@ -108,8 +109,7 @@ public final class PteAbstraction {
         if (!view.alive(mm)) {
             return null;
         }
-        // Round down to the start of the block.
-        int first = written.va().index() / size * size;
+        int first = startOfBlock(bounds, written.va().index());
         List<HardwareEvent.@Nullable Translation> entries = new ArrayList<>();
         Set<Pfn> folios = new HashSet<>();
         for (int va = first; va < first + size; va++) {

@@ -8,11 +8,11 @@ import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import org.eclipse.collections.api.bag.MutableBag;
-import org.eclipse.collections.api.factory.Bags;
 
 /**
  * Lists the races that are worth trying with the step that has just run. A search then repeats the step with each of
@@ -23,17 +23,16 @@ import org.eclipse.collections.api.factory.Bags;
  *   <li>The other CPU reads the PTE without a lock, as GUP-fast does. That matters only if the PTE is valid.
  * </ul>
  *
- * <p>A race also has a <em>moment</em>, which is given by a flag and a number n. With {@code beforeWrite}, the other
- * CPU acts just before the step's nth write to the PTE. A GUP-fast race without {@code beforeWrite} has the roles
- * reversed: the whole step runs just before GUP-fast's nth read of a PTE.
+ * <p>An exhaustive search takes all of {@link #racesInWrittenBlocks}, and tries each race at every moment of the step.
+ * {@code FailingRaceFinder} takes the shorter list {@link #atEachWrite}, in which the moments are already chosen.
  *
  * <p>An instance reads the current PTEs, so it is valid only until the implementation's state changes again.
  */
 public final class RaceWindows {
     private static final int NO_BLOCK = -1;
 
-    /** Moments are numbered from 1. */
-    private static final int FIRST_MOMENT = 1;
+    /** An address of a process. */
+    private record Address(MmId mm, Va va) {}
 
     private final Bounds bounds;
     private final PteAbstraction ptes;
@@ -48,30 +47,36 @@ public final class RaceWindows {
 
     /**
      * The races with each PTE that the step has written, and with the other PTEs of its contpte block. Each race is
-     * listed only at its first moment.
+     * listed once, at the moment before the first write.
      */
     public Set<PteRace> racesInWrittenBlocks() {
         Set<PteRace> races = new LinkedHashSet<>();
-        int lastBlock = NO_BLOCK;
+        int blockOfPreviousWrite = NO_BLOCK;
         for (EventLog.PteWrite write : writes) {
-            MmId mm = write.mm();
-            addRaces(mm, write.va(), write.oldValue(), races);
-            int block = PteAbstraction.blockNumber(bounds, mm, write.va());
-            if (block != lastBlock) {
-                lastBlock = block;
-                // Also add the races with the whole block, judged by the values that its PTEs have now.
-                PteRace.blockAround(bounds, write.va()).forEach(va -> addRaces(mm, va, ptes.rawPte(mm, va), races));
+            addRaces(write.mm(), write.va(), write.oldValue(), races);
+            int block = PteAbstraction.blockNumber(bounds, write.mm(), write.va());
+            // A run of writes to one block would only add the same races again.
+            if (block != blockOfPreviousWrite) {
+                addRacesOfBlock(write, races);
             }
+            blockOfPreviousWrite = block;
         }
         return races;
     }
 
-    /** Adds a race at the first moment for each kind of access that could matter to a PTE with this value. */
+    /** Adds the races with all PTEs in the block of a write, judged by the values that these PTEs have now. */
+    private void addRacesOfBlock(EventLog.PteWrite write, Set<PteRace> races) {
+        for (Va va : PteRace.blockAround(bounds, write.va())) {
+            addRaces(write.mm(), va, ptes.rawPte(write.mm(), va), races);
+        }
+    }
+
+    /** Adds a race for each kind of access that could matter to a PTE with this value. */
     private static void addRaces(MmId mm, Va va, long pte, Set<PteRace> races) {
         for (RacingAccess access : RacingAccess.values()) {
             boolean matters = access == RacingAccess.GUP ? PteCodec.isValid(pte) : changesPte(access, pte);
             if (matters) {
-                races.add(new PteRace(access, mm, va, /* beforeWrite= */ true, FIRST_MOMENT));
+                races.add(accessBeforeWrite(access, mm, va, /* nthWrite= */ 1));
             }
         }
     }
@@ -83,28 +88,37 @@ public final class RaceWindows {
      */
     public List<PteRace> atEachWrite() {
         List<PteRace> races = new ArrayList<>();
-        MutableBag<List<Object>> writesPerPte = Bags.mutable.empty();
+        Map<Address, Integer> writesSoFar = new HashMap<>();
         Set<PteRace> gupRaces = new LinkedHashSet<>();
         for (EventLog.PteWrite write : writes) {
             MmId mm = write.mm();
-            // Count this write. The result is 1 for the first write to this PTE, 2 for the second, and so on.
-            int nthWrite = writesPerPte.addOccurrences(List.of(mm, write.va()), 1);
-            // A store sets the young bit too, so a load is tried only where a store changes nothing.
+            Address address = new Address(mm, write.va());
+            int nthWrite = writesSoFar.getOrDefault(address, 0) + 1;
+            writesSoFar.put(address, nthWrite);
+            // A store sets both bits, so it is the stronger test. But only a load can change a read-only PTE.
             if (changesPte(RacingAccess.STORE, write.oldValue())) {
-                races.add(new PteRace(RacingAccess.STORE, mm, write.va(), /* beforeWrite= */ true, nthWrite));
+                races.add(accessBeforeWrite(RacingAccess.STORE, mm, write.va(), nthWrite));
             } else if (changesPte(RacingAccess.LOAD, write.oldValue())) {
-                races.add(new PteRace(RacingAccess.LOAD, mm, write.va(), /* beforeWrite= */ true, nthWrite));
+                races.add(accessBeforeWrite(RacingAccess.LOAD, mm, write.va(), nthWrite));
             }
             if (PteCodec.isCont(write.oldValue())) {
                 List<Va> block = PteRace.blockAround(bounds, write.va());
-                Va firstVa = block.get(0);
-                Va lastVa = block.get(block.size() - 1);
-                gupRaces.add(new PteRace(RacingAccess.GUP, mm, firstVa, /* beforeWrite= */ false, FIRST_MOMENT));
-                gupRaces.add(new PteRace(RacingAccess.GUP, mm, lastVa, /* beforeWrite= */ false, FIRST_MOMENT));
+                gupRaces.add(stepBeforeFirstGupRead(mm, block.get(0)));
+                gupRaces.add(stepBeforeFirstGupRead(mm, block.get(block.size() - 1)));
             }
         }
         races.addAll(gupRaces);
         return races;
+    }
+
+    /** The other CPU interrupts the step, just before the step's nth write. The first write has the number 1. */
+    private static PteRace accessBeforeWrite(RacingAccess access, MmId mm, Va va, int nthWrite) {
+        return new PteRace(access, mm, va, /* beforeWrite= */ true, nthWrite);
+    }
+
+    /** The whole step interrupts GUP-fast, just before GUP-fast first reads a PTE. */
+    private static PteRace stepBeforeFirstGupRead(MmId mm, Va va) {
+        return new PteRace(RacingAccess.GUP, mm, va, /* beforeWrite= */ false, /* number= */ 1);
     }
 
     /** Whether hardware would set the young or dirty bit of the PTE for this access. */

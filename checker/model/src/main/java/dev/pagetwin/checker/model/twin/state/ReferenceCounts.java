@@ -55,7 +55,7 @@ public final class ReferenceCounts {
     /** The frames at which a block begins. */
     private final BitSet blockStarts = new BitSet();
 
-    /** All frames if the machine has dynamic tag storage, and otherwise empty. */
+    /** The frames to search for the start of a block: all of them, or none without dynamic tag storage. */
     private final List<Pfn> framesWithDynamicStorage;
 
     public ReferenceCounts(Bounds bounds) {
@@ -72,7 +72,8 @@ public final class ReferenceCounts {
         Machine m = Machine.boot(bounds);
         for (Pfn page : pages) {
             boolean hasStorageBlock = m.hasDynamicTagStorage() && m.taggable(page);
-            storageBlockOfFrame[page.index()] = hasStorageBlock ? m.block(page).index() : NO_BLOCK;
+            int blockWithTagsOfPage = hasStorageBlock ? m.block(page).index() : NO_BLOCK;
+            storageBlockOfFrame[page.index()] = blockWithTagsOfPage;
             Pfn blockContainingFrame = m.blockAround(page);
             blockStarts.set(page.index(), Objects.equals(page, blockContainingFrame));
         }
@@ -100,7 +101,7 @@ public final class ReferenceCounts {
         return blockStarts.get(frame.index());
     }
 
-    /** All frames if the machine has dynamic tag storage, and otherwise empty. */
+    /** The frames to search for the start of a block: all of them, or none without dynamic tag storage. */
     List<Pfn> framesWithDynamicStorage() {
         return framesWithDynamicStorage;
     }
@@ -148,7 +149,7 @@ public final class ReferenceCounts {
     /** Counts an entry of the shmem file. */
     private void countFileEntry(FileEntry entry) {
         if (entry instanceof FileEntry.Resident resident) {
-            refcounts[heads[resident.page().index()]]++;
+            addToRefcount(resident.page(), 1);
         } else if (entry instanceof FileEntry.Swapped swapped) {
             swapCounts[swapped.slot().index()]++;
         }
@@ -159,27 +160,33 @@ public final class ReferenceCounts {
             Pte pte = mm.ptes().get(va);
             if (pte instanceof Pte.Present present) {
                 mapcounts[present.page().index()]++;
-                refcounts[heads[present.page().index()]]++;
+                addToRefcount(present.page(), 1);
             } else if (pte instanceof Pte.Swap swap) {
                 swapCounts[swap.slot().index()]++;
             }
             PinnedPage pin = mm.pins().get(va);
             if (pin != null) {
-                refcounts[heads[pin.page().index()]]++;
+                addToRefcount(pin.page(), 1);
             }
             Leaf pmdMapping = mm.leaves().get(va);
             if (pmdMapping != null && pte instanceof Pte.Present present) {
                 // A PMD mapping holds only one reference. But the model also gives it a PTE for each page, and the code
                 // above counts a reference for each PTE. Subtract the surplus.
-                refcounts[heads[present.page().index()]] -= pmdMapping.pages() - 1;
+                addToRefcount(present.page(), -(pmdMapping.pages() - 1));
             }
         }
         // A system call or page fault in progress may hold references too.
         Call call = mm.call();
         if (call != null) {
-            for (int i = 0; i < heads.length; i++) {
-                refcounts[heads[i]] += call.references(pages.get(i));
+            for (int i = 0; i < pages.size(); i++) {
+                Pfn page = pages.get(i);
+                addToRefcount(page, call.references(page));
             }
         }
+    }
+
+    /** Adds to the refcount of the folio that contains the page. */
+    private void addToRefcount(Pfn page, int references) {
+        refcounts[heads[page.index()]] += references;
     }
 }

@@ -7,12 +7,12 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Page;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Tags;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds the swap slots in which the implementation differs from the specification's state {@code spec}. Usually there
@@ -36,12 +36,12 @@ final class SwapAbstraction {
     private final Bounds bounds;
 
     /** A scratch buffer for the tags of one page, with one tag in each byte. */
-    private final byte[] tags;
+    private final byte[] tagBuffer;
 
     SwapAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
         this.view = view;
         this.bounds = bounds;
-        this.tags = tagBuffer;
+        this.tagBuffer = tagBuffer;
     }
 
     /**
@@ -67,17 +67,20 @@ final class SwapAbstraction {
             for (int va = 0; va < bounds.vas(); va++) {
                 if (isSwapEntry(mm, va) && isInUse(view.pteSlot(mm, va))) {
                     int slot = view.pteSlot(mm, va);
-                    // Reads into "tags" the saved tags that a swap-in at this address would restore.
-                    boolean hasTags = view.expectedTags(mm, va, slot, tags);
-                    compareSavedContent(hasTags, SlotId.of(slot), spec, differing);
+                    compareContent(SlotId.of(slot), savedTagsOfPte(mm, va, slot), spec, differing);
                 }
             }
         }
     }
 
-    /** Whether the PTE is a swap entry, both as hardware sees it and as the kernel reads it. */
+    /** Whether the PTE is a swap entry, both in the page table and as {@code ptep_get} returns it. */
     private boolean isSwapEntry(int mm, int va) {
         return PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va);
+    }
+
+    /** The tags that a swap-in at this address would restore, in {@link #tagBuffer}; null if none are saved. */
+    private byte @Nullable [] savedTagsOfPte(int mm, int va, int slot) {
+        return view.expectedTags(mm, va, slot, tagBuffer) ? tagBuffer : null;
     }
 
     /** Compares the content of the slots that the shmem file refers to. */
@@ -85,63 +88,68 @@ final class SwapAbstraction {
         for (int offset = 0; offset < bounds.offsets(); offset++) {
             int slot = view.fileSlot(offset);
             if (isInUse(slot)) {
-                boolean hasTags = view.expectedFileTags(offset, slot, tags);
-                compareSavedContent(hasTags, SlotId.of(slot), spec, differing);
+                compareContent(SlotId.of(slot), savedTagsOfShmem(offset, slot), spec, differing);
             }
         }
+    }
+
+    /** The tags that a swap-in at this file offset would restore, in {@link #tagBuffer}; null if none are saved. */
+    private byte @Nullable [] savedTagsOfShmem(int offset, int slot) {
+        return view.expectedFileTags(offset, slot, tagBuffer) ? tagBuffer : null;
     }
 
     /** Compares the state of every slot. A slot that the implementation does not use counts as having no content. */
     private void compareSlotStates(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
-            Slot specified = spec.slot(id);
             boolean inUse = state == SlotState.IN_USE;
-            boolean isWronglyEmpty =
-                    !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id));
-            if (state != specified.state() || isWronglyEmpty) {
-                Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
+            if (state != spec.slot(id).state() || (!inUse && hasSpecifiedContent(spec, id))) {
+                Page content = inUse ? specifiedContent(spec, id) : spec.blank();
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
         }
+    }
+
+    private static boolean hasSpecifiedContent(Machine spec, SlotId slot) {
+        return spec.slot(slot).data() != 0 || spec.tagStore().saved().has(slot);
+    }
+
+    private static Page specifiedContent(Machine spec, SlotId slot) {
+        return ReportedMachine.content(spec, slot);
     }
 
     private boolean isInUse(int slot) {
         return slot >= 0 && slot < bounds.slots() && view.slotState(slot) == SlotState.IN_USE;
     }
 
-    /**
-     * Adds a slot to {@code differing} if the swap-in of one swap entry would give wrong content.
-     *
-     * @param hasTags whether saved tags were found for that entry, and read into {@link #tags}
-     */
-    private void compareSavedContent(
-            boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
-        Page specified = ReportedMachine.content(spec, id);
-        Page actual = savedContent(hasTags, id, specified);
+    /** Adds the slot to {@code differing} if a swap-in that restores {@code savedTags} would give wrong content. */
+    private void compareContent(
+            SlotId slot, byte @Nullable [] savedTags, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        Page specified = specifiedContent(spec, slot);
+        Page actual = actualContent(slot, savedTags, specified);
         if (!Objects.equals(actual, specified)) {
-            differing.putIfAbsent(id, new ReportedMachine.Slot(SlotState.IN_USE, actual));
+            differing.putIfAbsent(slot, new ReportedMachine.Slot(SlotState.IN_USE, actual));
         }
     }
 
-    /** The slot's content in the implementation. {@code specified} is its content in the specification. */
-    private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
-        int cached = view.cachedAt(slot.index());
-        boolean isInSwapCache = cached >= 0;
-        int data = isInSwapCache ? 0 : view.slotData(slot.index());
-        Page withSpecifiedTags = specified.withData(data);
-        if (isInSwapCache && view.tagState(cached) == TagState.TAGGED) {
-            // The page in the swap cache holds the tags too, so the saved tags do not matter.
-            return withSpecifiedTags;
+    /**
+     * The slot's content in the implementation. This starts from the specified content, and replaces the data and the
+     * tags. Tags that do not matter stay as specified, and so never show as a difference.
+     */
+    private Page actualContent(SlotId slot, byte @Nullable [] savedTags, Page specified) {
+        int pageInSwapCache = view.cachedAt(slot.index());
+        boolean isInSwapCache = pageInSwapCache >= 0;
+        Page content = specified.withData(isInSwapCache ? 0 : view.slotData(slot.index()));
+        boolean swapCacheHasTags = isInSwapCache && view.tagState(pageInSwapCache) == TagState.TAGGED;
+        return swapCacheHasTags ? content : withSavedTags(content, savedTags);
+    }
+
+    private static Page withSavedTags(Page content, byte @Nullable [] savedTags) {
+        if (savedTags == null) {
+            return content.withoutTags(TagState.UNTAGGED);
         }
-        if (!hasTags) {
-            return withSpecifiedTags.withoutTags(TagState.UNTAGGED);
-        }
-        boolean areSavedTagsRight = specified.tagged() && specified.tags().are(tags);
-        if (!areSavedTagsRight) {
-            return withSpecifiedTags.withTags(Tags.of(tags));
-        }
-        // Reuse the specification's object if the data is right too.
-        return withSpecifiedTags.equals(specified) ? specified : withSpecifiedTags;
+        // Usually the page has these tags already, which spares a copy.
+        boolean hasTheseTags = content.tagged() && content.tags().are(savedTags);
+        return hasTheseTags ? content : content.withTags(Tags.of(savedTags));
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.twin.steps;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -74,21 +75,41 @@ sealed interface CallKey {
     /** The call that a step may continue, or null if the step can only begin a call or stand alone. */
     static @Nullable CallKey continuedBy(Op op, Machine m) {
         OpKind kind = Ops.kindOf(op);
-        // rejections() lists why the specification may refuse this kind of step. NO_SUCH_CALL means that the process
-        // has no call in progress, so only the later steps of a call list that reason.
-        boolean continuesCall = kind.rejections().contains(Rejection.NO_SUCH_CALL);
-        if (continuesCall && argument(op, "mm") instanceof MmId mm) {
+        if (needsCallInProgress(kind) && argument(op, "mm") instanceof MmId mm) {
             return new OfProcess(mm);
         }
-        // For a Readahead, mayFinishIn() tests whether the slot's device is being swapped off.
-        boolean readsForSwapoff = op instanceof Readahead && Finishing.mayFinishIn(op, m);
-        if (kind.path().equals("swapoff") || op instanceof Unuse || op instanceof Shmem.Unuse || readsForSwapoff) {
+        if (isPartOfSwapoff(op, m)) {
             return new OfSwapoff();
         }
-        boolean worksOnLockedFolio =
-                OnFolio.PATHS.contains(kind.path()) || OnFolio.OTHER_OPERATIONS.contains(kind.type());
-        Pfn page = worksOnLockedFolio ? pageOf(op, m) : null;
-        return page == null || m.free(page) ? null : new OnFolio(m.head(page));
+        return worksOnLockedFolio(kind) ? ofFolioIn(op, m) : null;
+    }
+
+    /**
+     * Whether this is a later step of a system call or page fault, such as the copy of one PTE in a fork. Only such a
+     * step can be rejected because its process has no call in progress.
+     */
+    private static boolean needsCallInProgress(OpKind kind) {
+        return kind.rejections().contains(Rejection.NO_SUCH_CALL);
+    }
+
+    private static boolean isPartOfSwapoff(Op op, Machine m) {
+        if (op instanceof Readahead read) {
+            return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
+        }
+        return Ops.kindOf(op).path().equals("swapoff") || op instanceof Unuse || op instanceof Shmem.Unuse;
+    }
+
+    private static boolean worksOnLockedFolio(OpKind kind) {
+        return OnFolio.PATHS.contains(kind.path()) || OnFolio.OTHER_OPERATIONS.contains(kind.type());
+    }
+
+    /** The key of the folio that a step works on, or null if there is no such folio. */
+    private static @Nullable CallKey ofFolioIn(Op op, Machine m) {
+        Pfn page = pageOf(op, m);
+        if (page == null || m.free(page)) {
+            return null;
+        }
+        return new OnFolio(m.head(page));
     }
 
     /** The key of the process that a step names, or null if it names none. */

@@ -27,26 +27,36 @@ import dev.pagetwin.spec.state.Va;
  * <p>Neither measure is ever negative. Neither depends on how the processes, pages and slots are numbered.
  */
 public final class RemainingWork {
-    /** {@link #distanceToEndOfTeardown} packs three numbers into a long. Each of the lower two gets this many bits. */
-    private static final int FIELD_BITS = 20;
+    // Allowances for the end of a call. They keep its estimate positive when nothing else is left to do.
+    private static final int LAST_STEP = 1;
+    private static final int LAST_TWO_STEPS = 2;
+
+    // Each weight is so large that one unit of it outweighs everything with a lower weight.
+    private static final long WEIGHT_OF_RESOURCE = 1L << 40;
+    private static final long WEIGHT_OF_STEP_UNTIL_IDLE = 1L << 20;
 
     private RemainingWork() {}
 
     /**
-     * A measure that is lower the closer teardown is to its end. It combines three numbers, from the most significant
-     * to the least: what user space holds (processes, VMAs, pins and shmem pages), {@link #stepsUntilIdle}, and the
-     * steps that are needed to free all swap slots.
+     * A measure that is lower the closer teardown is to its end. Giving up a resource always lowers it, even if that
+     * begins a long call. Likewise, a step of that call lowers it even if it leaves a swap slot to be freed.
      */
     public static long distanceToEndOfTeardown(Machine m) {
-        boolean hasShmemFile = m.bounds().offsets() != 0;
-        long held = hasShmemFile ? m.file().entries().size() : 0;
+        return resourcesOfUserSpace(m) * WEIGHT_OF_RESOURCE
+                + stepsUntilIdle(m) * WEIGHT_OF_STEP_UNTIL_IDLE
+                + stepsToFreeSlots(m);
+    }
+
+    /** Counts the shmem pages, and the processes that have not begun to exit, with their VMAs and pins. */
+    private static long resourcesOfUserSpace(Machine m) {
+        long resources = m.file().entries().size();
         for (int id = 0; id < m.bounds().mms(); id++) {
             Mm mm = m.mms().get(MmId.of(id));
             if (mm != null && !mm.exiting()) {
-                held += 1 + mm.vmas().size() + mm.pins().size();
+                resources += 1 + mm.vmas().size() + mm.pins().size();
             }
         }
-        return (held << (2 * FIELD_BITS)) + ((long) stepsUntilIdle(m) << FIELD_BITS) + stepsToFreeSlots(m);
+        return resources;
     }
 
     /**
@@ -65,52 +75,60 @@ public final class RemainingWork {
                 // One step unlocks the folio. A migration must first restore its PTEs.
                 steps++;
                 if (folio.lock() == FolioLock.MIGRATION) {
-                    int migrationEntries = m.entries(Pte.Migration.class, pte -> true);
-                    steps += migrationEntries;
+                    steps += countPtes(m, Pte.Migration.class);
                 }
             }
         }
         if (m.swapoffRunning()) {
             // Swapoff replaces each swap entry and frees each slot, and then one more step ends it.
-            int swapEntries = m.entries(Pte.Swap.class, pte -> true);
-            steps += 1 + stepsToFreeSlots(m) + swapEntries;
+            steps += countPtes(m, Pte.Swap.class) + stepsToFreeSlots(m) + LAST_STEP;
         }
         return steps;
     }
 
+    private static <P extends Pte> int countPtes(Machine m, Class<P> kind) {
+        return m.entries(kind, pte -> true);
+    }
+
     /**
-     * Roughly the number of steps that a process's call still needs; 0 without a call. The constants below are not
-     * exact counts. They only keep the result positive, and make it fall as the call goes on. A call that walks the
-     * address space has reached the virtual page {@code next()}.
+     * Roughly the number of steps that a process's call still needs; 0 without a call. The result need not be exact.
+     * It must only be positive, and fall as the call goes on.
      *
      * @param vas the number of virtual pages in an address space
      */
     private static int stepsToFinishCall(Mm mm, int vas) {
         Call call = mm.call();
         if (call instanceof Call.Zapping) {
-            return 1 + mm.ptes().size();
+            return stepsToUnmap(mm);
         } else if (call instanceof Call.Forking fork) {
-            return 1 + vas - fork.next().index();
+            return pagesFrom(fork.next(), vas) + LAST_STEP;
         } else if (call instanceof Call.Protecting mprotect) {
             // A page can take two steps: one begins to clear its tags, and the next sets its PTE.
             int stepsAtCurrentPage = mprotect.clearing() ? 1 : 2;
-            return 2 * (vas - mprotect.next().index()) + stepsAtCurrentPage;
+            return 2 * pagesFrom(mprotect.next(), vas) + stepsAtCurrentPage;
         } else if (call instanceof Call.Moving mremap) {
+            // An mremap first unmaps its destination, and has no next page to move until that is done.
             Va next = mremap.next();
-            // An mremap first unmaps its destination, and next is null during that phase. Then it moves the PTEs. The
-            // first phase must count as more work than any point of the second.
-            if (next == null) {
-                return 3 + vas + mm.ptes().size();
-            }
-            return 2 + vas - next.index();
+            int stepsBeforeEnd = next == null ? stepsToUnmap(mm) + vas : pagesFrom(next, vas);
+            return stepsBeforeEnd + LAST_TWO_STEPS;
         } else if (call instanceof Call.SwappingIn fault) {
-            // A swap-in without a page needs one more step, to read the page.
-            return fault.page() == null ? 3 : 2;
+            int stepsToReadPage = fault.page() == null ? 1 : 0;
+            return stepsToReadPage + LAST_TWO_STEPS;
         } else if (call instanceof Call.Reserving fault) {
             // This fault reserves memory for a page's tags, and gives up after Storage.TRIES failed tries.
-            return 2 + Storage.TRIES - fault.tries();
+            int triesLeft = Storage.TRIES - fault.tries();
+            return triesLeft + LAST_TWO_STEPS;
         }
-        return call == null ? 0 : 1;
+        return call == null ? 0 : LAST_STEP;
+    }
+
+    private static int stepsToUnmap(Mm mm) {
+        return mm.ptes().size() + LAST_STEP;
+    }
+
+    /** The number of virtual pages from {@code va} to the end of the address space. */
+    private static int pagesFrom(Va va, int vas) {
+        return vas - va.index();
     }
 
     /** The steps that free all swap slots: two for a slot in use, and one for a slot in the swap slot cache. */

@@ -18,10 +18,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Formats the values of the specification's state as short text, for diffs, counterexample files and tables. */
+/**
+ * Formats the values of the specification's state as short text, for diffs, counterexample files and tables. The result
+ * of a step can also be parsed back from its text.
+ */
 public final class ValueText {
-    /** The names of boolean record components that are rarely true. They are printed only when they are true. */
-    private static final Set<String> RARE = Set.of(
+    /** The names of boolean record components that are rarely true. */
+    private static final Set<String> PRINTED_ONLY_IF_TRUE = Set.of(
             "allocating",
             "dontCopy",
             "empty",
@@ -94,12 +97,13 @@ public final class ValueText {
 
     /**
      * Whether a component has its usual value, and so is not printed. The usual values are a null file offset, the
-     * access flag of a young PTE, and false for a flag in {@link #RARE}.
+     * access flag of a young PTE, and false for a flag in {@link #PRINTED_ONLY_IF_TRUE}.
      */
     private static boolean isDefault(RecordComponent component, @Nullable Object value) {
         if (value == null) {
             return component.getType() == Offset.class;
         }
-        return value == AccessFlag.YOUNG || (RARE.contains(component.getName()) && Boolean.FALSE.equals(value));
+        return value == AccessFlag.YOUNG
+                || (PRINTED_ONLY_IF_TRUE.contains(component.getName()) && Boolean.FALSE.equals(value));
     }
 }
