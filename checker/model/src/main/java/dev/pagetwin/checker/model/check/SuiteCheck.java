@@ -88,7 +88,7 @@ final class SuiteCheck {
     /** Returns the runs of each part. A supplier gives a part's runs, or rethrows what the planning has thrown. */
     private List<Supplier<List<PlannedRun>>> planPartsInParallel() {
         context.progress().at("planning the suite", 0, PARTS.size());
-        return WorkerPool.inOrder(
+        return WorkerPool.runNumberedTasks(
                 threads, PARTS.size(), index -> planUnlessStopped(PARTS.get(index)), /* stopsAt= */ plan -> false);
     }
 
@@ -106,7 +106,7 @@ final class SuiteCheck {
 
     /** Returns the outcomes in the order of the runs. No further run starts after a new failure. */
     private List<Supplier<Outcome>> executeInParallel(List<PlannedRun> runs) {
-        return WorkerPool.inOrder(
+        return WorkerPool.runNumberedTasks(
                 threads,
                 runs.size(),
                 index -> execute(runs.get(index)),

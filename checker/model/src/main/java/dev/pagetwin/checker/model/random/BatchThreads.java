@@ -24,7 +24,7 @@ record BatchThreads(int count) implements BatchWorkers {
     @Override
     public List<Supplier<RunBatch.BatchResult>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.FailingRun> wanted, RunSchedule schedule) {
-        return WorkerPool.inOrder(
+        return WorkerPool.runNumberedTasks(
                 count,
                 batches.size(),
                 index -> batches.get(index).execute(schedule, wanted),

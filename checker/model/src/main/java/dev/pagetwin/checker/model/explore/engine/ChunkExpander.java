@@ -113,7 +113,7 @@ final class ChunkExpander implements Sink {
     public void successor(int action, long key) {
         long origin = originOfNextTransition(action);
         countTransition(action);
-        collector.add(origin, key);
+        collector.addKeyOnly(origin, key);
     }
 
     /**

@@ -91,7 +91,7 @@ public final class Search {
                 }
                 acceptLevel(pool);
             }
-            return coordinator.outcome(this::parentLinkOf);
+            return coordinator.buildResult(this::parentLinkOf);
         } catch (OutOfMemoryError e) {
             // Free the states, so that there is memory to build the result.
             threads.clear();
@@ -235,7 +235,7 @@ public final class Search {
             for (byte[] links : slice.links()) {
                 olderLinkBytes += links.length;
             }
-            slice = worker.accept(slice, drainInbox());
+            slice = worker.buildNextSlice(slice, drainInbox());
             linksByLevel.add(slice.links());
         }
 

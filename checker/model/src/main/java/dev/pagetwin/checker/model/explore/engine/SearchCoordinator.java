@@ -125,7 +125,7 @@ public final class SearchCoordinator {
      *
      * @param parents tells from which state each state was reached, which is needed for a trace
      */
-    public SearchResult outcome(ParentLookup parents) {
+    public SearchResult buildResult(ParentLookup parents) {
         if (violations.hasBadStateOrStep()) {
             return violated(new TraceRebuilder(model, parents).traceBadStateOrStep(violations, expandedLevel));
         }

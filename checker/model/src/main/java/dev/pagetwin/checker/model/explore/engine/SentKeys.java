@@ -60,7 +60,7 @@ public final class SentKeys {
     }
 
     /** The number of the slice that this cache belongs to. */
-    public int slice() {
+    public int sliceNumber() {
         return sliceNumber;
     }
 

@@ -18,7 +18,7 @@ import java.util.NoSuchElementException;
  * <ol>
  *   <li>{@link #expandLazily} computes the successors of the frontier. It packs them into messages for the slices that
  *       own them.
- *   <li>{@link #accept} reads the messages that a slice has received, and builds the slice for the next level. The
+ *   <li>{@link #buildNextSlice} reads the messages that a slice has received, and builds the slice for the next level. The
  *       received states that were not visited before become its frontier.
  * </ol>
  *
@@ -114,7 +114,7 @@ public final class SliceWorker {
      * @param messages sorted by {@link ShuffleMessage#address}, so that the result does not depend on which sender was
      *     fastest
      */
-    public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
+    public Slice buildNextSlice(Slice before, Iterator<ShuffleMessage> messages) {
         return new NextSliceBuilder(model, partitionBits, before).build(messages);
     }
 

@@ -74,7 +74,7 @@ final class SuccessorCollector {
     }
 
     /** Collects a successor whose one-word key is the whole state. */
-    void add(long origin, long key) {
+    void addKeyOnly(long origin, long key) {
         long hash = KeyHash.of(key);
         boolean isNew = recentKeys.add(hash, key);
         if (isNew) {

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * A pool of worker threads that includes the calling thread. {@link #run} runs one task on all workers at once, as each
- * phase of a {@link Search} does. {@link #inOrder} spreads numbered tasks over the workers of a temporary pool.
+ * phase of a {@link Search} does. {@link #runNumberedTasks} spreads numbered tasks over the workers of a temporary pool.
  */
 public final class WorkerPool implements AutoCloseable {
 
@@ -83,7 +83,7 @@ public final class WorkerPool implements AutoCloseable {
      *
      * @param <T> a task's result. To the Checker Framework, {@code extends Object} means that it is never null
      */
-    public static <T extends Object> List<Supplier<T>> inOrder(
+    public static <T extends Object> List<Supplier<T>> runNumberedTasks(
             int threads, int count, IntFunction<T> task, Predicate<T> stopsAt) {
         Map<Integer, Supplier<T>> results = new ConcurrentSkipListMap<>();
         AtomicInteger next = new AtomicInteger();

@@ -63,7 +63,7 @@ class SlicesTest {
         do {
             List<Slice> next = new ArrayList<>();
             for (Slice slice : allSlices) {
-                next.add(work.accept(
+                next.add(work.buildNextSlice(
                         slice,
                         messages.stream()
                                 .filter(message -> ShuffleMessage.slice(message.address()) == slice.number)
@@ -77,7 +77,7 @@ class SlicesTest {
             allSlices.forEach(slice -> sent.addAll(way.sent(work, slice, levels.size(), known)));
             messages = sent;
         } while (course.shouldContinue());
-        return course.outcome((level, position) -> Slice.findParentLink(
+        return course.buildResult((level, position) -> Slice.findParentLink(
                 levels.get(level)
                         .get(Slice.ownerOfPosition(position, slices, PARTITIONS))
                         .links(),

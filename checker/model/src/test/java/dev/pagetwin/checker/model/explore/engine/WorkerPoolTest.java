@@ -12,7 +12,7 @@ class WorkerPoolTest {
     @Test
     void aTaskThatEndsLateStillComesBeforeTheLastResult() {
         CompletableFuture<Integer> secondHasRun = new CompletableFuture<>();
-        List<Supplier<Integer>> results = WorkerPool.inOrder(
+        List<Supplier<Integer>> results = WorkerPool.runNumberedTasks(
                 2,
                 100,
                 index -> {
@@ -28,7 +28,7 @@ class WorkerPoolTest {
 
     @Test
     void anExceptionWaitsUntilItsResultIsAskedFor() {
-        List<Supplier<Integer>> results = WorkerPool.inOrder(1, 5, index -> 2 / (1 - index), result -> false);
+        List<Supplier<Integer>> results = WorkerPool.runNumberedTasks(1, 5, index -> 2 / (1 - index), result -> false);
         assertThat(results).hasSize(2);
         assertThat(results.get(0).get()).isEqualTo(2);
         assertThatThrownBy(results.get(1)::get).isInstanceOf(ArithmeticException.class);
