@@ -55,7 +55,7 @@ public final class BlockReservation {
         }
 
         /** Compares the blocks that this formula reserves for an allocation with the blocks that it needs. */
-        public Reserved reserved(Region region, int firstPfn, int pages) {
+        public Reserved reservationFor(Region region, int firstPfn, int pages) {
             BlockRange range = rangeIn(region);
             int firstBlock = range.first(firstPfn);
             int blockCount = range.count(firstPfn, pages);
@@ -114,8 +114,8 @@ public final class BlockReservation {
         }
 
         /** The reservation that a formula makes for this allocation. */
-        public Reserved reserved(Formula formula) {
-            return formula.reserved(region(), firstPfn, pages());
+        public Reserved reservationBy(Formula formula) {
+            return formula.reservationFor(region(), firstPfn, pages());
         }
 
         /** How many of the pages that a formula reserves lie beyond the end of the region's tag storage. */

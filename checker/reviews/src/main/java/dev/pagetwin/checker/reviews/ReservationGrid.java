@@ -120,7 +120,7 @@ public final class ReservationGrid {
     private static Outcome outcomeOf(Region region, int firstPfn, int pages) {
         int neededBlocks = Blocks.of(region, firstPfn, pages).count();
         List<Reserved> reserved = BlockReservation.FORMULAS.stream()
-                .map(formula -> formula.reserved(region, firstPfn, pages))
+                .map(formula -> formula.reservationFor(region, firstPfn, pages))
                 .toList();
         return new Outcome(neededBlocks, reserved);
     }

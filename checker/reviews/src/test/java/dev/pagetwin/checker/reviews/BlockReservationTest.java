@@ -210,10 +210,10 @@ class BlockReservationTest {
                 .findFirst()
                 .orElseThrow();
         Region region = new Region(start, 48, start + 48, 12, block, 4);
-        assertThat(way.reserved(region, first, 1 << order)).isEqualTo(new Reserved(reserved, missing, surplus));
+        assertThat(way.reservationFor(region, first, 1 << order)).isEqualTo(new Reserved(reserved, missing, surplus));
         assertThat(BlockReservation.FORMULAS
                         .get(3)
-                        .reserved(region, first, 1 << order)
+                        .reservationFor(region, first, 1 << order)
                         .isExact())
                 .isTrue();
     }
@@ -221,7 +221,7 @@ class BlockReservationTest {
     // ---- words
 
     private static Reserved reserved(Formula way, int start, int block, int order, int first) {
-        return way.reserved(region(start, first + (1 << order) - start, block), first, 1 << order);
+        return way.reservationFor(region(start, first + (1 << order) - start, block), first, 1 << order);
     }
 
     /** Where folios of this many pages can be, until all repeats. */

@@ -238,7 +238,7 @@ class TagStorageCountsTest {
     @Test
     void theReplyLeaksEvenWhereItsBlocksAreRight() {
         Storage storage = reserved(REPLY, 0, 3, 7, 0);
-        assertThat(REPLY.reserved(storage.region, 0, 128)).isEqualTo(new BlockReservation.Reserved(2, 0, 0));
+        assertThat(REPLY.reservationFor(storage.region, 0, 128)).isEqualTo(new BlockReservation.Reserved(2, 0, 0));
         assertThat(storage.counters.values()).containsExactly(96, 96);
         split(storage, 7, 0);
         assertThat(storage.outcome()).isEqualTo(new Outcome(1, 0, 0));

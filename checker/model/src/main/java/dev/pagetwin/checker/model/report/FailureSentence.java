@@ -87,11 +87,11 @@ public final class FailureSentence {
         // Ignore any racing access of another CPU. Ldg reads a tag, and Load reads data.
         Op op = Raced.withoutRace(failingStep.op());
         if (op instanceof Ldg ldg) {
-            boolean hasStored = stores.hasStored(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
+            boolean hasStored = stores.hasStoredValue(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
             return new WrongValue(ldg.mm(), "tag " + found.text(), ldg.va().symbol(), expected.text(), hasStored);
         }
         if (op instanceof Load load) {
-            boolean hasStored = stores.hasStored(Kind.DATA, load.mm(), load.va(), expected.value());
+            boolean hasStored = stores.hasStoredValue(Kind.DATA, load.mm(), load.va(), expected.value());
             return new WrongValue(
                     load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), hasStored);
         }
@@ -155,7 +155,7 @@ public final class FailureSentence {
     private WrongValue wrongData(Harm.WrongRead read, String found, String expected) {
         boolean fitsInInt = expected.matches("[0-9]{1,9}");
         boolean hasStored =
-                fitsInInt && stores.hasStored(Kind.DATA, read.process(), read.va(), Integer.parseInt(expected));
+                fitsInInt && stores.hasStoredValue(Kind.DATA, read.process(), read.va(), Integer.parseInt(expected));
         return new WrongValue(read.process(), "the value " + found, read.va().symbol(), expected, hasStored);
     }
 
@@ -174,7 +174,7 @@ public final class FailureSentence {
         String va = read.va().symbol();
         String place = expectedTags.length() == 1 ? va : "granule " + granule + " of " + va;
         String expected = expectedTags.substring(granule, granule + 1);
-        boolean hasStored = stores.hasStored(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
+        boolean hasStored = stores.hasStoredValue(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
         return new WrongValue(read.process(), "tag " + foundTags.charAt(granule), place, expected, hasStored);
     }
 

@@ -63,7 +63,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             }
 
             // specWithActualTags() returns its argument if no page has other tags in the implementation.
-            Machine withActualTags = impl.abstraction().withActualTags(spec);
+            Machine withActualTags = impl.abstraction().specWithActualTags(spec);
             boolean tagsDiffer = withActualTags != spec;
             boolean isDifferenceForbidden = tagsDiffer && !compare.permitsDesignChoices();
             if (isDifferenceForbidden || !newMappingsHaveCorrectTags(withActualTags)) {

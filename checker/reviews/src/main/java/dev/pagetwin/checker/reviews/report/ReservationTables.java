@@ -25,7 +25,7 @@ final class ReservationTables {
         for (Question question : questions) {
             List<Object> cells = new ArrayList<>(List.of(question.question(), question.neededPages()));
             for (Formula formula : BlockReservation.FORMULAS) {
-                Reserved reserved = question.reserved(formula);
+                Reserved reserved = question.reservationBy(formula);
                 // A formula that reserves too much may run past the end of the region's tag storage.
                 int pagesPastEnd = question.pagesPastEnd(formula);
                 String pastEndNote = pagesPastEnd == 0 ? "" : ", " + pagesPastEnd + " past the end";

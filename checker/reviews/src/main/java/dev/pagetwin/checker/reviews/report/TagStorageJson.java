@@ -137,7 +137,7 @@ final class TagStorageJson {
         }
 
         static ReservedJson inPages(Question question, Formula formula) {
-            Reserved reserved = question.reserved(formula);
+            Reserved reserved = question.reservationBy(formula);
             int pagesPerBlock = question.pagesPerBlock();
             return new ReservedJson(
                     reserved.blocks() * pagesPerBlock,

@@ -43,7 +43,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         List<Reserved> reservations = new ArrayList<>();
         grid.forEach(row -> reservations.addAll(row.reserved()));
         for (Question question : questions) {
-            BlockReservation.FORMULAS.forEach(formula -> reservations.add(question.reserved(formula)));
+            BlockReservation.FORMULAS.forEach(formula -> reservations.add(question.reservationBy(formula)));
         }
         return reservations.stream().allMatch(Reserved::isExact);
     }

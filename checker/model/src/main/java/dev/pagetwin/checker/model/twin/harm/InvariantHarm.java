@@ -74,11 +74,11 @@ final class InvariantHarm {
         }
         if (parts.get(0) instanceof MmId mm && parts.get(1) instanceof Va va) {
             boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
-            return isMapped && stores.hasStoredContent(kinds, mm, va, m.stored(mm, va));
+            return isMapped && stores.hasStoredPartOf(kinds, mm, va, m.stored(mm, va));
         }
         // ghost() is the specification's record of what user space has last stored at each offset.
         return parts.get(1) instanceof Offset offset
                 && m.file().ghost().has(offset)
-                && stores.hasStoredSharedContent(kinds, m.file().ghost().at(offset));
+                && stores.hasAnyoneStoredPartOf(kinds, m.file().ghost().at(offset));
     }
 }

@@ -118,7 +118,7 @@ final class RiskFinder {
     /** The sentence says that the process has stored the content only if that is true. */
     private static Harm.Event describeWronglyClean(MmId id, Va va, Machine expected, StoreHistory stores) {
         boolean wasStoredByProcess = expected.mm(id).vmas().has(va)
-                && stores.hasStoredContent(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
+                && stores.hasStoredPartOf(StoreHistory.ANY_KIND, id, va, expected.stored(id, va));
         return wasStoredByProcess
                 ? describeHarm("the content that ", id, " stored at ", va, " is wrongly marked clean")
                 : describeHarm("the content of ", id, " at ", va, " is wrongly marked clean");

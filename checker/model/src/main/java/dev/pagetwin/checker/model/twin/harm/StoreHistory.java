@@ -86,7 +86,7 @@ public final class StoreHistory {
     }
 
     /** Whether a process has stored a value at an address. */
-    public boolean hasStored(Kind kind, MmId process, Va va, int value) {
+    public boolean hasStoredValue(Kind kind, MmId process, Va va, int value) {
         return containsValue(kind, value, write -> write.covers(process, va));
     }
 
@@ -98,15 +98,15 @@ public final class StoreHistory {
      * Whether the process has itself stored a part of the {@code expected} content at this address: its data, or at
      * least one of its tags. Only stores of the given kinds count.
      */
-    boolean hasStoredContent(Set<Kind> kinds, MmId process, Va va, Content expected) {
+    boolean hasStoredPartOf(Set<Kind> kinds, MmId process, Va va, Content expected) {
         return containsPartOf(kinds, expected, write -> write.covers(process, va));
     }
 
     /**
-     * Like {@link #hasStoredContent}, but for a page of the shared shmem file. Any process may have stored to that page
+     * Like {@link #hasStoredPartOf}, but for a page of the shared shmem file. Any process may have stored to that page
      * at any address, so every store counts.
      */
-    boolean hasStoredSharedContent(Set<Kind> kinds, Content expected) {
+    boolean hasAnyoneStoredPartOf(Set<Kind> kinds, Content expected) {
         return containsPartOf(kinds, expected, write -> true);
     }
 

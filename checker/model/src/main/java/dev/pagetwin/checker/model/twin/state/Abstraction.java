@@ -79,7 +79,7 @@ public final class Abstraction {
         Bounds sizes = spec.bounds();
         return new Machine(
                 sizes,
-                /* mms= */ IdMap.of(sizes.mmIds(), id -> view.alive(id.index()) ? addressSpaces.mm(id, spec) : null),
+                /* mms= */ IdMap.of(sizes.mmIds(), id -> view.alive(id.index()) ? addressSpaces.addressSpace(id, spec) : null),
                 new SharedFile(
                         IdMap.of(sizes.offsetIds(), id -> fileEntry(id.index())),
                         spec.file().ghost()),
@@ -114,8 +114,8 @@ public final class Abstraction {
     }
 
     /** The specification's state, in which each allocated page has the implementation's tags and tag flags. */
-    public Machine withActualTags(Machine spec) {
-        return frames.withActualTags(spec);
+    public Machine specWithActualTags(Machine spec) {
+        return frames.specWithActualTags(spec);
     }
 
     /**

@@ -68,7 +68,7 @@ final class CounterAbstraction {
 
     /** Whether the blocks of dynamic tag storage begin at the expected frames, and have the expected user counts. */
     boolean agreesOnBlocks(ReferenceCounts expectedCounts) {
-        for (Pfn page : expectedCounts.framesWithDynamicStorage()) {
+        for (Pfn page : expectedCounts.possibleBlockStarts()) {
             boolean isBlockStart = expectedCounts.beginsBlock(page);
             int frame = page.index();
             if (isBlockStart != beginsStorageBlock(frame)) {

@@ -67,7 +67,7 @@ public final class EventLog extends EventRecorder {
             HardwareEvent event = EventCodec.decode(log, at, bounds);
             events.add(event);
             if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written && !isPmdWrite(written)) {
-                boolean isNewBlock = blocksSeen.add(PteAbstraction.blockNumber(bounds, written.mm(), written.va()));
+                boolean isNewBlock = blocksSeen.add(PteAbstraction.blockKey(bounds, written.mm(), written.va()));
                 // The block of a process that has exited has no state.
                 HardwareEvent blockState = isNewBlock ? ptes.blockAround(written) : null;
                 if (blockState != null) {

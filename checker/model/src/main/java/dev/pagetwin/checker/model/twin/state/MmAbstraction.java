@@ -74,7 +74,7 @@ final class MmAbstraction {
     }
 
     /** Builds the address space of a live process. */
-    Mm mm(MmId id, Machine spec) {
+    Mm addressSpace(MmId id, Machine spec) {
         int mm = id.index();
         Mm specified = spec.mms().get(id);
         List<Va> vas = spec.bounds().vaIds();

@@ -136,7 +136,7 @@ final class PageAbstraction {
      * Returns the specification's state, except that each allocated page has its tags and tag flags from the
      * implementation.
      */
-    Machine withActualTags(Machine spec) {
+    Machine specWithActualTags(Machine spec) {
         Machine updated = spec;
         for (Pfn head : spec.folios().keys()) {
             int pages = spec.folios().at(head).pages();

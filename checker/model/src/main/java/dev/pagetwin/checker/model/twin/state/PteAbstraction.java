@@ -93,7 +93,7 @@ public final class PteAbstraction {
     }
 
     /** A key that is equal for two PTEs exactly if they are in the same contpte block of the same process. */
-    static int blockNumber(Bounds bounds, MmId mm, Va va) {
+    static int blockKey(Bounds bounds, MmId mm, Va va) {
         return mm.index() * bounds.vas() + startOfBlock(bounds, va.index());
     }
 

@@ -54,7 +54,7 @@ public final class RaceWindows {
         int blockOfPreviousWrite = NO_BLOCK;
         for (EventLog.PteWrite write : writes) {
             addRaces(write.mm(), write.va(), write.oldValue(), races);
-            int block = PteAbstraction.blockNumber(bounds, write.mm(), write.va());
+            int block = PteAbstraction.blockKey(bounds, write.mm(), write.va());
             // A run of writes to one block would only add the same races again.
             if (block != blockOfPreviousWrite) {
                 addRacesOfBlock(write, races);

@@ -56,7 +56,7 @@ public final class ReferenceCounts {
     private final BitSet blockStarts = new BitSet();
 
     /** The frames to search for the start of a block: all of them, or none without dynamic tag storage. */
-    private final List<Pfn> framesWithDynamicStorage;
+    private final List<Pfn> possibleBlockStarts;
 
     public ReferenceCounts(Bounds bounds) {
         pages = bounds.pfns();
@@ -77,7 +77,7 @@ public final class ReferenceCounts {
             Pfn blockContainingFrame = m.blockAround(page);
             blockStarts.set(page.index(), Objects.equals(page, blockContainingFrame));
         }
-        framesWithDynamicStorage = m.hasDynamicTagStorage() ? pages : List.of();
+        possibleBlockStarts = m.hasDynamicTagStorage() ? pages : List.of();
     }
 
     int refcount(int page) {
@@ -102,8 +102,8 @@ public final class ReferenceCounts {
     }
 
     /** The frames to search for the start of a block: all of them, or none without dynamic tag storage. */
-    List<Pfn> framesWithDynamicStorage() {
-        return framesWithDynamicStorage;
+    List<Pfn> possibleBlockStarts() {
+        return possibleBlockStarts;
     }
 
     /** The counts as an {@link Accounting} with no leaked tags. */
@@ -112,7 +112,7 @@ public final class ReferenceCounts {
                 IdMap.of(pages, id -> refcount(id.index())),
                 IdMap.of(pages, id -> mapcounts[id.index()]),
                 IdMap.of(slots, id -> swapCounts[id.index()]),
-                IdMap.of(framesWithDynamicStorage, id -> beginsBlock(id) ? storageUsers[id.index()] : null),
+                IdMap.of(possibleBlockStarts, id -> beginsBlock(id) ? storageUsers[id.index()] : null),
                 /* leakedTags= */ List.of());
     }
 
