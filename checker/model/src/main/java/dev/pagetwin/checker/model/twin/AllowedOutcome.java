@@ -30,75 +30,85 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param differsFromReference whether the design has returned another result than the specification alone would
+ * @param differsFromReference whether the design has used a choice, and returned another result than the specification
  * @param lostDirtyBit whether the implementation lacks a dirty bit that the other CPU's store has set in {@code
  *     outcome}. The step then fails
  */
 record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean lostDirtyBit) {
-    /**
-     * Takes the step in the specification, and picks the outcome to compare with.
-     *
-     * @param before the specification's state before the step
-     * @param answer the result that the implementation has returned
-     * @param compare says whether the design may make choices of its own
-     */
-    static AllowedOutcome pickFor(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
-        PteRace race = Raced.accessDuring(op);
-        HardwareEvent.Marked hardwareUpdate = impl.eventLog().hardwareUpdate();
-        if (race == null || hardwareUpdate == null) {
-            // No other CPU has accessed a page, or its access has set no young or dirty bit.
-            return withoutRace(op, before, answer, compare);
-        }
-        Function<Machine, Outcome> stepAlone =
-                state -> withoutRace(op, state, answer, compare).outcome();
-        // One outcome has the access before the step, and the other has it after the step.
-        List<Outcome> outcomes = new ArrayList<>(race.outcomes(before, hardwareUpdate.contiguous(), stepAlone));
-        if (storedWhileUnfolding(race, hardwareUpdate, impl.events())) {
-            // The design cannot tell that this dirty bit is new, so it may copy the bit to the block's other PTEs.
-            Machine implAfter = impl.readState(before);
-            outcomes.addAll(new SpreadDirtyBit(race, before, implAfter).outcomes(stepAlone));
-        }
-        return pickRaceOutcome(race, answer, impl, outcomes);
-    }
-
-    /**
-     * Whether the step was unfolding a contpte block (clearing {@code PTE_CONT} in each of its PTEs), and the other CPU
-     * has stored through a PTE that had just lost that bit.
-     */
-    private static boolean storedWhileUnfolding(
-            PteRace race, HardwareEvent.Marked hardwareUpdate, List<HardwareEvent> events) {
-        boolean hadPteContAtAccess = hardwareUpdate.contiguous();
-        return hardwareUpdate.dirty() && !hadPteContAtAccess && hadPteContBeforeStep(race, events);
-    }
-
-    /** Looks at the old value in the step's first write to the PTE of the race. False if there is no such write. */
-    private static boolean hadPteContBeforeStep(PteRace race, List<HardwareEvent> events) {
-        for (HardwareEvent event : events) {
-            if (event instanceof HardwareEvent.PteWritten write
-                    && write.mm().equals(race.mm())
-                    && write.va().equals(race.va())) {
-                Translation old = write.was();
-                return old != null && old.contiguous();
-            }
-        }
-        return false;
-    }
-
-    /** Wraps an outcome that involves neither a choice of the design nor a lost dirty bit. */
+    /** An outcome that involves neither a choice of the design nor a lost dirty bit. */
     static AllowedOutcome exactly(Outcome outcome) {
         return new AllowedOutcome(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);
     }
 
+    /**
+     * Takes the step in the specification, and picks the outcome to compare with.
+     *
+     * @param before the specification's state before the step
+     * @param implResult the result that the implementation has returned
+     * @param strictness says whether the design may make choices of its own
+     */
+    static AllowedOutcome pickFor(Op op, Machine before, Result implResult, Implementation impl, Compare strictness) {
+        PteRace race = Raced.accessDuring(op);
+        HardwareEvent.Marked bitSetByHardware = impl.eventLog().hardwareUpdate();
+        if (race == null || bitSetByHardware == null) {
+            // No other CPU has accessed a page, or its access has set no young or dirty bit.
+            return withoutRace(op, before, implResult, strictness);
+        }
+        Function<Machine, Outcome> stepAlone =
+                state -> withoutRace(op, state, implResult, strictness).outcome();
+        List<Outcome> outcomes = outcomesOfRace(race, bitSetByHardware, before, stepAlone, impl);
+        return pickRaceOutcome(race, implResult, impl, outcomes);
+    }
+
     /** The outcome of the step alone. If the design may make choices, the specification follows a legal choice. */
-    private static AllowedOutcome withoutRace(Op op, Machine before, Result answer, Compare compare) {
+    private static AllowedOutcome withoutRace(Op op, Machine before, Result implResult, Compare strictness) {
         Outcome specified = op.apply(before);
-        if (!compare.permitsDesignChoices() || answer.equals(specified.result())) {
+        if (!strictness.permitsDesignChoices() || implResult.equals(specified.result())) {
             return exactly(specified);
         }
         return new AllowedOutcome(
-                TagSaveFailures.outcomeFollowingDesign(op, before, answer),
+                TagSaveFailures.outcomeFollowingDesign(op, before, implResult),
                 /* differsFromReference= */ true,
                 /* lostDirtyBit= */ false);
+    }
+
+    /**
+     * Lists the outcomes that a race may have. Usually there are two: the access comes before the step, or after it.
+     *
+     * <p>There are more if the step unfolds a contpte block, which means that it clears {@code PTE_CONT} in each PTE.
+     * In a folded block, one dirty bit stands for all pages, so unfolding copies it to all PTEs. Suppose that the step
+     * has just cleared {@code PTE_CONT} at v0, and the other CPU then stores to v0. That dirty bit stands for v0 alone.
+     * But to the step it looks like an older bit, so the step may copy it to v1 too.
+     */
+    private static List<Outcome> outcomesOfRace(
+            PteRace race,
+            HardwareEvent.Marked bitSetByHardware,
+            Machine before,
+            Function<Machine, Outcome> stepAlone,
+            Implementation impl) {
+        boolean isStore = bitSetByHardware.dirty();
+        boolean hadPteContAtAccess = bitSetByHardware.contiguous();
+        List<Outcome> outcomes = new ArrayList<>(race.outcomes(before, hadPteContAtAccess, stepAlone));
+        boolean storedWhileUnfolding = isStore && !hadPteContAtAccess && hadPteContBeforeStep(race, impl.events());
+        if (storedWhileUnfolding) {
+            Machine implAfter = currentStateOf(impl, before);
+            List<Outcome> withCopiedDirtyBit = new SpreadDirtyBit(race, before, implAfter).outcomes(stepAlone);
+            outcomes.addAll(withCopiedDirtyBit);
+        }
+        return outcomes;
+    }
+
+    /** Looks at the old value in the step's first write to the PTE of the race. False if there is no such write. */
+    private static boolean hadPteContBeforeStep(PteRace race, List<HardwareEvent> eventsOfStep) {
+        for (HardwareEvent event : eventsOfStep) {
+            if (event instanceof HardwareEvent.PteWritten write
+                    && write.mm().equals(race.mm())
+                    && write.va().equals(race.va())) {
+                Translation oldPte = write.was();
+                return oldPte != null && oldPte.contiguous();
+            }
+        }
+        return false;
     }
 
     /**
@@ -106,14 +116,11 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
      * needs an outcome to compare with: preferably one that shows a lost dirty bit, or else the first.
      */
     private static AllowedOutcome pickRaceOutcome(
-            PteRace race, Result answer, Implementation impl, List<Outcome> outcomes) {
+            PteRace race, Result implResult, Implementation impl, List<Outcome> outcomes) {
         Outcome withLostDirtyBit = null;
         for (Outcome candidate : outcomes) {
-            // The implementation's current state. The argument only supplies the parts that the kernel does not keep.
-            Machine actual = impl.readState(candidate.machine());
-            boolean isReached = candidate.result().equals(answer)
-                    && Refinement.promiseBrokenByState(candidate.machine(), actual) == null;
-            if (isReached) {
+            Machine actual = currentStateOf(impl, candidate.machine());
+            if (candidate.result().equals(implResult) && differsOnlyByAllowedChoices(candidate.machine(), actual)) {
                 return exactly(candidate);
             }
             if (withLostDirtyBit == null && race.lacksDirtyBit(actual, candidate.machine())) {
@@ -123,6 +130,18 @@ record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean los
         return withLostDirtyBit == null
                 ? exactly(outcomes.get(0))
                 : new AllowedOutcome(withLostDirtyBit, /* differsFromReference= */ false, /* lostDirtyBit= */ true);
+    }
+
+    /**
+     * The implementation's state, in the specification's form. Where the implementation keeps no value, or may have
+     * another value than the specification, the result has the value of {@code spec}.
+     */
+    private static Machine currentStateOf(Implementation impl, Machine spec) {
+        return impl.readState(spec);
+    }
+
+    private static boolean differsOnlyByAllowedChoices(Machine specified, Machine actual) {
+        return Refinement.promiseBrokenByState(specified, actual) == null;
     }
 
     Result result() {

@@ -29,13 +29,14 @@ import org.objectweb.asm.Type;
  *
  * <pre>
  * long call(Kernel kernel, Op op) {
- *     return kernel.zap.zap(index(((Zap) op).mm()));
+ *     return kernel.zap.zap(Binding.index(((Zap) op).mm()));
  * }
- * boolean rejectsAlike(Kernel kernel, Op[] ops, int index, int end, Machine spec, int[] reasons) {
- *     for (; index &lt; end; index++) {
- *         Zap op = (Zap) ops[index];
- *         Rejection reason = op.guard(spec);
- *         reasons[index] = ordinal(reason);
+ * boolean rejectsAlike(Kernel kernel, Op[] ops, int i, int end, Machine spec, int[] reasons) {
+ *     while (i &lt; end) {
+ *         Zap op = (Zap) ops[i];
+ *         Rejection reason = op.guard(spec); // why the specification rejects op, or null
+ *         reasons[i] = Binding.ordinal(reason); // an output, so that the caller need not ask again
+ *         i++;
  *         if (reason != null &amp;&amp; !isRejected(call(kernel, op), reason)) {
  *             return false;
  *         }
@@ -44,19 +45,17 @@ import org.objectweb.asm.Type;
  * }
  * </pre>
  *
- * <p>{@code call} runs one operation on the kernel. Its helper {@code index} turns an id, such as a process, into the
- * number that the kernel takes. {@code rejectsAlike} checks that the kernel rejects each operation that the
- * specification rejects. An operation's {@code guard} returns the reason for a rejection, or null.
+ * <p>{@code call} runs one operation on the kernel. {@code rejectsAlike} checks that the kernel rejects each operation
+ * that the specification rejects, and for the same reason.
  */
 final class BindingCompiler {
     /** The JVM's internal name of the superclass. */
     private static final String BINDING = Type.getInternalName(Binding.class);
 
-    /** The local variable slot of {@code this} in each generated method. */
-    private static final int THIS = 0;
+    private static final Variable THIS = Variable.object(0);
 
-    /** The local variable slot of the first parameter, which is the kernel. */
-    private static final int KERNEL = 1;
+    /** The first parameter of {@code call} and of {@code rejectsAlike}. */
+    private static final Variable KERNEL = Variable.object(1);
 
     /** The record class of the operation, such as {@code Reclaim.Unmap}. */
     private final Class<?> opClass;
@@ -79,6 +78,7 @@ final class BindingCompiler {
                     .lookupClass();
             return (Binding) compiled.getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException e) {
+            // KernelPaths, the superclass of Kernel, declares the fields such as kernel.reclaim.
             throw new IllegalStateException(
                     opClass.getName() + " has no counterpart in KernelPaths: " + e.getMessage(), e);
         }
@@ -95,119 +95,113 @@ final class BindingCompiler {
     }
 
     private void writeConstructor() {
-        MethodVisitor code = beginMethod("<init>", "()V");
-        code.visitVarInsn(Opcodes.ALOAD, THIS);
-        code.visitMethodInsn(Opcodes.INVOKESPECIAL, BINDING, "<init>", "()V", /* isInterface= */ false);
-        code.visitInsn(Opcodes.RETURN);
-        endMethod(code);
+        Code code = beginMethod("<init>", "()V");
+        code.callSuperConstructor();
+        code.instruction(Opcodes.RETURN);
+        code.end();
     }
 
     /** Writes {@link Binding#call}. */
     private void writeCall() throws ReflectiveOperationException {
-        // The local variable slot of the second parameter.
-        int op = 2;
-        MethodVisitor code = beginOverride("call");
-        code.visitVarInsn(Opcodes.ALOAD, op);
-        castAndStore(code, op);
-        callKernel(code, op);
-        code.visitInsn(Opcodes.LRETURN);
-        endMethod(code);
+        Variable op = Variable.object(2);
+        Code code = beginOverride("call");
+        code.push(op);
+        code.castTo(opClass);
+        code.storeObjectIn(op);
+        writeKernelCall(code, op);
+        code.instruction(Opcodes.LRETURN);
+        code.end();
     }
 
     /** Writes {@link Binding#rejectsAlike}. */
     private void writeRejectsAlike() throws ReflectiveOperationException {
-        // The local variable slots: the parameters after the kernel, and then two locals.
-        int ops = 2;
-        int index = 3;
-        int end = 4;
-        int spec = 5;
-        int reasons = 6;
-        int op = 7;
-        int reason = 8;
+        // The parameters after the kernel, and then two local variables.
+        Variable ops = Variable.object(2);
+        Variable i = Variable.integer(3);
+        Variable end = Variable.integer(4);
+        Variable spec = Variable.object(5);
+        Variable reasons = Variable.object(6);
+        Variable op = Variable.object(7);
+        Variable reason = Variable.object(8);
         Label loop = new Label();
         Label done = new Label();
-        MethodVisitor code = beginOverride("rejectsAlike");
-        // while (index < end)
-        code.visitLabel(loop);
-        code.visitVarInsn(Opcodes.ILOAD, index);
-        code.visitVarInsn(Opcodes.ILOAD, end);
-        code.visitJumpInsn(Opcodes.IF_ICMPGE, done);
-        // op = ops[index]; reason = op.guard(spec);
-        code.visitVarInsn(Opcodes.ALOAD, ops);
-        code.visitVarInsn(Opcodes.ILOAD, index);
-        code.visitInsn(Opcodes.AALOAD);
-        castAndStore(code, op);
-        code.visitVarInsn(Opcodes.ALOAD, op);
-        code.visitVarInsn(Opcodes.ALOAD, spec);
-        invoke(code, opClass.getMethod("guard", Machine.class));
-        code.visitVarInsn(Opcodes.ASTORE, reason);
-        // reasons[index++] = ordinal(reason);
-        code.visitVarInsn(Opcodes.ALOAD, reasons);
-        code.visitVarInsn(Opcodes.ILOAD, index);
-        code.visitVarInsn(Opcodes.ALOAD, reason);
-        invoke(code, findMethod(Binding.class, "ordinal"));
-        code.visitInsn(Opcodes.IASTORE);
-        code.visitIincInsn(index, 1);
-        // if (reason != null && !isRejected(call(kernel, op), reason)) return false;
-        code.visitVarInsn(Opcodes.ALOAD, reason);
-        code.visitJumpInsn(Opcodes.IFNULL, loop);
-        callKernel(code, op);
-        code.visitVarInsn(Opcodes.ALOAD, reason);
-        invoke(code, ResultDecoder.class.getDeclaredMethod("isRejected", long.class, Rejection.class));
-        // IFNE jumps if the result is true, and so goes on to the next operation.
-        code.visitJumpInsn(Opcodes.IFNE, loop);
-        code.visitInsn(Opcodes.ICONST_0);
-        code.visitInsn(Opcodes.IRETURN);
-        // return true;
-        code.visitLabel(done);
-        code.visitInsn(Opcodes.ICONST_1);
-        code.visitInsn(Opcodes.IRETURN);
-        endMethod(code);
+        Code code = beginOverride("rejectsAlike");
+
+        // loop: if (i >= end) goto done;
+        code.label(loop);
+        code.push(i, end);
+        code.jump(Opcodes.IF_ICMPGE, done);
+
+        // op = (Zap) ops[i];
+        code.push(ops, i);
+        code.instruction(Opcodes.AALOAD);
+        code.castTo(opClass);
+        code.storeObjectIn(op);
+
+        // reason = op.guard(spec);
+        code.push(op, spec);
+        code.invoke(opClass.getMethod("guard", Machine.class));
+        code.storeObjectIn(reason);
+
+        // reasons[i] = Binding.ordinal(reason); i++;
+        code.push(reasons, i, reason);
+        code.invoke(findMethod(Binding.class, "ordinal"));
+        code.instruction(Opcodes.IASTORE);
+        code.increment(i);
+
+        // if (reason == null) goto loop;
+        code.push(reason);
+        code.jump(Opcodes.IFNULL, loop);
+
+        // if (isRejected(call(kernel, op), reason)) goto loop; else return false;
+        writeKernelCall(code, op);
+        code.push(reason);
+        code.invoke(ResultDecoder.class.getDeclaredMethod("isRejected", long.class, Rejection.class));
+        code.jumpIfTrue(loop);
+        code.returnBoolean(false);
+
+        // done: return true;
+        code.label(done);
+        code.returnBoolean(true);
+        code.end();
     }
 
     /**
-     * Writes the call of the kernel's method, such as {@code kernel.zap.zap(index(op.mm()))}. Each component of the
-     * operation's record becomes one argument, converted to the type that the method takes.
-     *
-     * @param op the local variable slot that holds the operation
+     * Writes the call of the kernel's method, such as {@code kernel.zap.zap(Binding.index(op.mm()))}. Each component of
+     * the operation's record becomes one argument, converted to the type that the method takes.
      */
-    private void callKernel(MethodVisitor code, int op) throws ReflectiveOperationException {
+    private void writeKernelCall(Code code, Variable op) throws ReflectiveOperationException {
         // Reclaim.Unmap calls kernel.reclaim.unmap(), and Zap, which is not nested, calls kernel.zap.zap().
         Class<?> enclosing = opClass.getEnclosingClass();
-        // The field of Kernel that holds the code of the operation, such as kernel.reclaim.
-        Field subsystem = Kernel.class.getField(camelCase(enclosing == null ? opClass : enclosing));
+        Field subsystem = Kernel.class.getField(lowerCamelName(enclosing == null ? opClass : enclosing));
         RecordComponent[] components = opClass.getRecordComponents();
         Method method = findKernelMethod(subsystem.getType(), components.length);
-        code.visitVarInsn(Opcodes.ALOAD, KERNEL);
-        code.visitFieldInsn(
-                Opcodes.GETFIELD,
-                Type.getInternalName(Kernel.class),
-                subsystem.getName(),
-                Type.getDescriptor(subsystem.getType()));
+        code.push(KERNEL);
+        code.getField(Kernel.class, subsystem);
         for (int i = 0; i < components.length; i++) {
-            code.visitVarInsn(Opcodes.ALOAD, op);
-            invoke(code, components[i].getAccessor());
+            code.push(op);
+            code.invoke(components[i].getAccessor());
             convertArgument(code, components[i], method, method.getParameterTypes()[i]);
         }
-        invoke(code, method);
+        code.invoke(method);
     }
 
     /**
      * Writes the conversion of a component's value, on top of the stack, to the type that the kernel's method takes.
      */
-    private static void convertArgument(MethodVisitor code, RecordComponent component, Method method, Class<?> to)
+    private static void convertArgument(Code code, RecordComponent component, Method method, Class<?> to)
             throws NoSuchMethodException {
         Class<?> from = component.getType();
         // An id becomes its index. An Op.Alloc says whether an allocation fails. A kernel method takes that either
         // as a boolean, or as a FailNth, which says which of several allocations fails.
         if (Id.class.isAssignableFrom(from) && to == int.class) {
-            invoke(code, findMethod(Binding.class, "index"));
+            code.invoke(findMethod(Binding.class, "index"));
         } else if (from == Op.Alloc.class && to == boolean.class) {
-            invoke(code, findMethod(Binding.class, "fails"));
+            code.invoke(findMethod(Binding.class, "fails"));
         } else if (from == Op.Alloc.class && to == FailNth.class) {
-            invoke(code, findMethod(Binding.class, "failNth"));
+            code.invoke(findMethod(Binding.class, "failNth"));
         } else if (from.isEnum() && to == int.class) {
-            invoke(code, findMethod(Enum.class, "ordinal"));
+            code.invoke(findMethod(Enum.class, "ordinal"));
         } else if (from != to) {
             throw new NoSuchMethodException(method + " does not take " + component);
         }
@@ -215,7 +209,7 @@ final class BindingCompiler {
 
     /** Finds the method that is named like the operation, in the class of a field such as {@code kernel.reclaim}. */
     private Method findKernelMethod(Class<?> subsystem, int arguments) throws NoSuchMethodException {
-        String name = camelCase(opClass);
+        String name = lowerCamelName(opClass);
         for (Method method : subsystem.getMethods()) {
             if (method.getName().equals(name) && method.getParameterCount() == arguments) {
                 return method;
@@ -224,36 +218,15 @@ final class BindingCompiler {
         throw new NoSuchMethodException(subsystem.getName() + "." + name + " with " + arguments + " arguments");
     }
 
-    /** Writes code that casts the top of the stack to the operation's class, and stores it in a local variable. */
-    private void castAndStore(MethodVisitor code, int variable) {
-        code.visitTypeInsn(Opcodes.CHECKCAST, Type.getInternalName(opClass));
-        code.visitVarInsn(Opcodes.ASTORE, variable);
-    }
-
     /** Begins a method that overrides {@link Binding}'s method of this name. */
-    private MethodVisitor beginOverride(String name) throws NoSuchMethodException {
+    private Code beginOverride(String name) throws NoSuchMethodException {
         return beginMethod(name, Type.getMethodDescriptor(findMethod(Binding.class, name)));
     }
 
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no exceptions
-    private MethodVisitor beginMethod(String name, String descriptor) {
-        return writer.visitMethod(/* access= */ 0, name, descriptor, /* signature= */ null, /* exceptions= */ null);
-    }
-
-    /** Ends a method. ASM computes the sizes of its stack and its locals, and ignores the arguments. */
-    private static void endMethod(MethodVisitor code) {
-        code.visitMaxs(0, 0);
-    }
-
-    /** Writes the call of a static or virtual method, whose arguments are on the stack. */
-    private static void invoke(MethodVisitor code, Method method) {
-        int opcode = Modifier.isStatic(method.getModifiers()) ? Opcodes.INVOKESTATIC : Opcodes.INVOKEVIRTUAL;
-        code.visitMethodInsn(
-                opcode,
-                Type.getInternalName(method.getDeclaringClass()),
-                method.getName(),
-                Type.getMethodDescriptor(method),
-                /* isInterface= */ false);
+    private Code beginMethod(String name, String descriptor) {
+        return new Code(
+                writer.visitMethod(/* access= */ 0, name, descriptor, /* signature= */ null, /* exceptions= */ null));
     }
 
     private static Method findMethod(Class<?> owner, String name) throws NoSuchMethodException {
@@ -265,9 +238,91 @@ final class BindingCompiler {
         throw new NoSuchMethodException(owner.getName() + "." + name);
     }
 
-    /** The simple name of a class, with its first letter in lower case. */
-    private static String camelCase(Class<?> opClass) {
-        String name = opClass.getSimpleName();
+    /** Gives {@code addToSwap} for the class {@code Reclaim.AddToSwap}. */
+    private static String lowerCamelName(Class<?> type) {
+        String name = type.getSimpleName();
         return name.substring(0, 1).toLowerCase(Locale.ROOT) + name.substring(1);
+    }
+
+    /** A variable of a generated method. The JVM numbers them: 0 is {@code this}, then come parameters and locals. */
+    private record Variable(int number, int loadOpcode) {
+        static Variable object(int number) {
+            return new Variable(number, Opcodes.ALOAD);
+        }
+
+        static Variable integer(int number) {
+            return new Variable(number, Opcodes.ILOAD);
+        }
+    }
+
+    /** Writes the instructions of one method. An instruction takes its operands from the JVM's stack. */
+    private record Code(MethodVisitor out) {
+        void push(Variable... variables) {
+            for (Variable variable : variables) {
+                out.visitVarInsn(variable.loadOpcode(), variable.number());
+            }
+        }
+
+        void storeObjectIn(Variable variable) {
+            out.visitVarInsn(Opcodes.ASTORE, variable.number());
+        }
+
+        void increment(Variable variable) {
+            out.visitIincInsn(variable.number(), 1);
+        }
+
+        void castTo(Class<?> type) {
+            out.visitTypeInsn(Opcodes.CHECKCAST, Type.getInternalName(type));
+        }
+
+        void getField(Class<?> owner, Field field) {
+            out.visitFieldInsn(
+                    Opcodes.GETFIELD,
+                    Type.getInternalName(owner),
+                    field.getName(),
+                    Type.getDescriptor(field.getType()));
+        }
+
+        /** Calls a static or virtual method. */
+        void invoke(Method method) {
+            int opcode = Modifier.isStatic(method.getModifiers()) ? Opcodes.INVOKESTATIC : Opcodes.INVOKEVIRTUAL;
+            out.visitMethodInsn(
+                    opcode,
+                    Type.getInternalName(method.getDeclaringClass()),
+                    method.getName(),
+                    Type.getMethodDescriptor(method),
+                    /* isInterface= */ false);
+        }
+
+        void callSuperConstructor() {
+            push(THIS);
+            out.visitMethodInsn(Opcodes.INVOKESPECIAL, BINDING, "<init>", "()V", /* isInterface= */ false);
+        }
+
+        void label(Label label) {
+            out.visitLabel(label);
+        }
+
+        void jump(int conditionOpcode, Label target) {
+            out.visitJumpInsn(conditionOpcode, target);
+        }
+
+        void jumpIfTrue(Label target) {
+            jump(Opcodes.IFNE, target);
+        }
+
+        void returnBoolean(boolean value) {
+            instruction(value ? Opcodes.ICONST_1 : Opcodes.ICONST_0);
+            instruction(Opcodes.IRETURN);
+        }
+
+        void instruction(int opcode) {
+            out.visitInsn(opcode);
+        }
+
+        /** Ends the method. ASM computes the sizes of its stack and its locals, and ignores the two zeros. */
+        void end() {
+            out.visitMaxs(0, 0);
+        }
     }
 }

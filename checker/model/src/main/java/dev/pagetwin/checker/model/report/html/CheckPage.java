@@ -32,7 +32,8 @@ public final class CheckPage {
      */
     public static RunPage of(CheckReport report, List<Found> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
-        sections.add(SharedSections.propertiesSection(report.coverage().preconditions()));
+        Map<String, Long> timesTestedByProperty = report.coverage().preconditions();
+        sections.add(SharedSections.propertiesSection(timesTestedByProperty));
         sections.add(operationsSection(report.coverage()));
         sections.add(racesSection(report.coverage().races()));
         sections.add(replaySection(report));
@@ -47,8 +48,8 @@ public final class CheckPage {
     }
 
     private static Section operationsSection(Coverage coverage) {
-        // The chart counts the steps that succeeded (taken) or returned an error (failed). It leaves out the rejected
-        // steps, which did not run because their precondition did not hold.
+        // A step succeeds ("taken" in the table), returns an error ("failed"), or does not run because its
+        // precondition is false ("rejected"). The chart counts the steps that ran.
         Map<String, Long> timesRun = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         Ops.KINDS.forEach(kind -> {
@@ -82,17 +83,14 @@ public final class CheckPage {
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
                 RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
                 long count = races.taken(activity, operation);
-                // This is null if the race can occur.
                 String whyImpossible = ImpossibleRaces.reasonAgainst(race);
                 if (count > 0) {
                     row.add(Plots.Cell.hit(race + ": " + Plots.withCommas(count) + " times"));
-                } else if (whyImpossible == null) {
-                    row.add(Plots.Cell.missed(race + ": not reached"));
-                    missed.add(List.of(
-                            activityNames.get(activity),
-                            Ops.KINDS.get(operation).name()));
-                } else {
+                } else if (whyImpossible != null) {
                     row.add(Plots.Cell.impossible(race + ": impossible: " + whyImpossible));
+                } else {
+                    row.add(Plots.Cell.missed(race + ": not reached"));
+                    missed.add(List.of(race.inFlight().name(), race.kind().name()));
                 }
             }
             cells.add(row);
@@ -106,24 +104,25 @@ public final class CheckPage {
                 missed);
     }
 
-    /**
-     * The section on the replayed counterexamples. If the user has chosen a design (another implementation to test), it
-     * lists the counterexamples that this design fails. Otherwise each counterexample was replayed with the
-     * deliberately planted ("seeded") bug that it is about, and the section says which of these bugs were caught.
-     */
     private static Section replaySection(CheckReport report) {
-        boolean checksChosenDesign = report.replayed().ranOnChosenDesign();
-        if (checksChosenDesign) {
-            List<List<String>> failures = report.replayed().unexpectedResults().stream()
-                    .map(line -> List.of(line))
-                    .toList();
-            return new Section(
-                    "Replayed counterexamples",
-                    report.replayed().countsAndReasons() + ".",
-                    SharedSections.NO_CHART,
-                    List.of("failure"),
-                    failures);
-        }
+        return report.replayed().ranOnChosenDesign() ? designFailuresSection(report) : seededBugsSection(report);
+    }
+
+    /** Lists the counterexamples that fail on the user's design (another implementation to test). */
+    private static Section designFailuresSection(CheckReport report) {
+        List<List<String>> failures = report.replayed().unexpectedResults().stream()
+                .map(line -> List.of(line))
+                .toList();
+        return new Section(
+                "Replayed counterexamples",
+                report.replayed().countsAndReasons() + ".",
+                SharedSections.NO_CHART,
+                List.of("failure"),
+                failures);
+    }
+
+    /** Says for each deliberately planted ("seeded") bug whether the counterexample file about it has caught it. */
+    private static Section seededBugsSection(CheckReport report) {
         List<List<String>> rows = new ArrayList<>();
         report.replayed()
                 .isReproducedByBugId()

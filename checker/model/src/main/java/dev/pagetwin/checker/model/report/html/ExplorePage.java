@@ -27,7 +27,8 @@ public final class ExplorePage {
         List<Section> sections = new ArrayList<>();
         sections.add(statesSection(report));
         sections.add(depthsSection(report));
-        sections.add(SharedSections.propertiesSection(report.coverage().preconditions()));
+        Map<String, Long> timesTestedByProperty = report.coverage().preconditions();
+        sections.add(SharedSections.propertiesSection(timesTestedByProperty));
         sections.add(operationsByPresetSection(report));
         SharedSections.addThroughputSection(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
@@ -42,17 +43,17 @@ public final class ExplorePage {
     private static Section statesSection(ExploreReport report) {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
-        for (ExplorationResult row : report.searches()) {
-            String name = row.settings().preset().name();
-            long distinctStates = row.outcome().distinct();
+        for (ExplorationResult search : report.searches()) {
+            String name = presetName(search);
+            long distinctStates = search.outcome().distinct();
             states.put(name, distinctStates);
             rows.add(List.of(
                     name,
                     Plots.withCommas(distinctStates),
-                    Plots.withCommas(row.outcome().transitions()),
-                    String.valueOf(row.depth()),
-                    String.valueOf(row.stuckStates()),
-                    report.describeOutcome(row)));
+                    Plots.withCommas(search.outcome().transitions()),
+                    String.valueOf(search.depth()),
+                    String.valueOf(search.stuckStates()),
+                    report.describeOutcome(search)));
         }
         return new Section(
                 "States",
@@ -65,13 +66,13 @@ public final class ExplorePage {
     /** A curve for each preset. The depth of a state is the least number of steps that lead to it from boot. */
     private static Section depthsSection(ExploreReport report) {
         Map<String, List<Point>> curves = new LinkedHashMap<>();
-        for (ExplorationResult row : report.searches()) {
+        for (ExplorationResult search : report.searches()) {
             List<Point> points = new ArrayList<>();
-            List<Long> newStatesByDepth = row.outcome().levels();
+            List<Long> newStatesByDepth = search.outcome().levels();
             for (int depth = 0; depth < newStatesByDepth.size(); depth++) {
                 points.add(new Point(depth, newStatesByDepth.get(depth)));
             }
-            curves.put(row.settings().preset().name(), points);
+            curves.put(presetName(search), points);
         }
         return new Section(
                 "New states at each depth",
@@ -85,20 +86,17 @@ public final class ExplorePage {
     private static Section operationsByPresetSection(ExploreReport report) {
         // How often each operation ran, added up over all presets.
         Map<String, Long> totals = new TreeMap<>();
-        for (ExplorationResult row : report.searches()) {
-            row.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum));
+        for (ExplorationResult search : report.searches()) {
+            search.countsByOperation().forEach((name, count) -> totals.merge(name, count, Long::sum));
         }
-        List<String> presets = report.searches().stream()
-                .map(row -> row.settings().preset().name())
-                .toList();
+        List<String> presets =
+                report.searches().stream().map(ExplorePage::presetName).toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
-        for (ExplorationResult row : report.searches()) {
+        for (ExplorationResult search : report.searches()) {
             List<Plots.Cell> cellsOfPreset = new ArrayList<>();
             for (String op : totals.keySet()) {
-                cellsOfPreset.add(operationCell(
-                        row.settings().preset().name(),
-                        op,
-                        row.countsByOperation().get(op)));
+                Long count = search.countsByOperation().get(op);
+                cellsOfPreset.add(operationCell(presetName(search), op, count));
             }
             cells.add(cellsOfPreset);
         }
@@ -120,5 +118,9 @@ public final class ExplorePage {
         return count == 0
                 ? Plots.Cell.missed(label + "never taken")
                 : Plots.Cell.hit(label + Plots.withCommas(count) + " times");
+    }
+
+    private static String presetName(ExplorationResult search) {
+        return search.settings().preset().name();
     }
 }

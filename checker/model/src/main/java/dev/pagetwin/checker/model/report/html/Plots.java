@@ -8,21 +8,16 @@ import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Draws the charts of the HTML reports. Each method returns the text of an SVG image, whose {@code label} describes it
+ * Draws the charts of the HTML reports. A chart is returned as the text of an SVG image. Its {@code label} describes it
  * to screen readers.
- *
- * <p>The {@link Svg} methods are called with these arguments:
- *
- * <ul>
- *   <li>{@code svg.rect(cssClass, x, y, width, height, tooltip)}
- *   <li>{@code svg.text(cssClass, x, y, anchor, text)}. The anchor says which part of the text lies at x: its "start",
- *       "middle" or "end"
- * </ul>
- *
- * <p>The CSS class is "bar-a" for a filled bar, "bar-b" for an outline, "dim" for less important text, and empty for
- * normal text.
  */
 public final class Plots {
+    // The CSS classes of bars and texts, which page.css defines.
+    private static final String FILLED_BAR = "bar-a";
+    private static final String OUTLINED_BAR = "bar-b";
+    private static final String NORMAL_TEXT = "";
+    private static final String DIM_TEXT = "dim";
+
     // All sizes are in pixels.
 
     // Bar charts. Each row has a name, a bar, and then the text of a value or of a pair of values.
@@ -58,6 +53,12 @@ public final class Plots {
     /** The space above a bar, and at the edge of a chart. */
     private static final double PADDING = 2;
 
+    /** The space between an axis or a curve and the title or name beside it. */
+    private static final double TITLE_GAP = 4;
+
+    /** The distance between the baselines of the texts below the x axis: first its numbers, then its title. */
+    private static final double AXIS_LINE_SPACING = 14;
+
     /** A grid has a number above every fifth column. */
     private static final int COLUMNS_PER_NUMBER = 5;
 
@@ -69,24 +70,22 @@ public final class Plots {
     /**
      * A cell of a grid.
      *
-     * @param style its CSS class
      * @param sign a symbol, so that meaning does not depend on colour alone
-     * @param title its tooltip
      */
-    record Cell(String style, String sign, String title) {
+    record Cell(String cssClass, String sign, String tooltip) {
         /** Something that has happened. */
-        static Cell hit(String title) {
-            return new Cell("hit", "", title);
+        static Cell hit(String tooltip) {
+            return new Cell("hit", "", tooltip);
         }
 
         /** Something that could have happened, and did not. */
-        static Cell missed(String title) {
-            return new Cell("miss", "!", title);
+        static Cell missed(String tooltip) {
+            return new Cell("miss", "!", tooltip);
         }
 
         /** Something that cannot happen. */
-        static Cell impossible(String title) {
-            return new Cell("never", "-", title);
+        static Cell impossible(String tooltip) {
+            return new Cell("never", "-", tooltip);
         }
     }
 
@@ -102,11 +101,13 @@ public final class Plots {
         for (Map.Entry<String, Long> row : values.entrySet()) {
             long value = row.getValue();
             double width = logOfHighest == 0 ? 0 : LONGEST_BAR * logScale(value) / logOfHighest;
-            double baseline = top + TEXT_HEIGHT;
-            svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", row.getKey());
-            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, width, BAR_HEIGHT, row.getKey() + ": " + withCommas(value));
-            String valueText = value == 0 ? "never" : withCommas(value);
-            svg.text(value == 0 ? "" : "dim", NAMES_WIDTH + width + VALUE_GAP, baseline, "start", valueText);
+            drawRowName(svg, top, row.getKey());
+            drawBar(svg, FILLED_BAR, top, width, row.getKey() + ": " + withCommas(value));
+            if (value == 0) {
+                drawValue(svg, NORMAL_TEXT, top, width, "never");
+            } else {
+                drawValue(svg, DIM_TEXT, top, width, withCommas(value));
+            }
             top += ROW_HEIGHT;
         }
         return svg.finish();
@@ -120,30 +121,34 @@ public final class Plots {
                 .mapToLong(pair -> Math.max(pair.before(), pair.after()))
                 .max()
                 .orElse(1);
-        double scale = LONGEST_BAR / logScale(Math.max(1, highest));
+        double pixelsPerDecade = LONGEST_BAR / logScale(Math.max(1, highest));
         Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + PAIR_OF_VALUES_WIDTH, heightOfRows(values.size()), label);
         double top = PADDING;
         for (Map.Entry<String, BeforeAndAfter> row : values.entrySet()) {
             String name = row.getKey();
             BeforeAndAfter pair = row.getValue();
-            double outlineWidth = scale * logScale(pair.before());
-            double filledWidth = scale * logScale(pair.after());
-            double baseline = top + TEXT_HEIGHT;
-            svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", name);
-            svg.rect(
-                    "bar-a",
-                    NAMES_WIDTH,
-                    top + PADDING,
-                    filledWidth,
-                    BAR_HEIGHT,
-                    name + ": " + withCommas(pair.after()));
-            svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outlineWidth, BAR_HEIGHT, "");
+            double outlineWidth = pixelsPerDecade * logScale(pair.before());
+            double filledWidth = pixelsPerDecade * logScale(pair.after());
+            drawRowName(svg, top, name);
+            drawBar(svg, FILLED_BAR, top, filledWidth, name + ": " + withCommas(pair.after()));
+            drawBar(svg, OUTLINED_BAR, top, outlineWidth, /* tooltip= */ "");
             String valueText = withCommas(pair.before()) + " → " + withCommas(pair.after());
-            svg.text(
-                    "dim", NAMES_WIDTH + Math.max(outlineWidth, filledWidth) + VALUE_GAP, baseline, "start", valueText);
+            drawValue(svg, DIM_TEXT, top, Math.max(outlineWidth, filledWidth), valueText);
             top += ROW_HEIGHT;
         }
         return svg.finish();
+    }
+
+    private static void drawRowName(Svg svg, double rowTop, String name) {
+        svg.text(NORMAL_TEXT, NAMES_WIDTH - NAME_GAP, rowTop + TEXT_HEIGHT, Svg.ENDS_AT_X, name);
+    }
+
+    private static void drawBar(Svg svg, String cssClass, double rowTop, double width, String tooltip) {
+        svg.rect(cssClass, NAMES_WIDTH, rowTop + PADDING, width, BAR_HEIGHT, tooltip);
+    }
+
+    private static void drawValue(Svg svg, String cssClass, double rowTop, double barWidth, String value) {
+        svg.text(cssClass, NAMES_WIDTH + barWidth + VALUE_GAP, rowTop + TEXT_HEIGHT, Svg.STARTS_AT_X, value);
     }
 
     /** The logarithm by which bars are scaled. Adding 1 gives the value 0 a bar of length 0. */
@@ -162,20 +167,20 @@ public final class Plots {
         Svg svg = new Svg(width, height, label);
         for (int row = 0; row < rowNames.size(); row++) {
             double y = GRID_TOP + CELL_SIZE * row;
-            svg.text("", GRID_LEFT - NAME_GAP, y + TEXT_HEIGHT, "end", rowNames.get(row));
+            svg.text(NORMAL_TEXT, GRID_LEFT - NAME_GAP, y + TEXT_HEIGHT, Svg.ENDS_AT_X, rowNames.get(row));
             for (int column = 0; column < columns; column++) {
                 Cell cell = cells.get(row).get(column);
                 double x = GRID_LEFT + CELL_SIZE * column;
                 // One pixel stays empty on each side.
-                svg.rect(cell.style(), x + 1, y + 1, CELL_SIZE - 2, CELL_SIZE - 2, cell.title());
+                svg.rect(cell.cssClass(), x + 1, y + 1, CELL_SIZE - 2, CELL_SIZE - 2, cell.tooltip());
                 if (!cell.sign().isEmpty()) {
-                    svg.text("", x + CELL_SIZE / 2, y + TEXT_HEIGHT, "middle", cell.sign());
+                    svg.text(NORMAL_TEXT, x + CELL_SIZE / 2, y + TEXT_HEIGHT, Svg.CENTRED_AT_X, cell.sign());
                 }
             }
         }
         for (int number = COLUMNS_PER_NUMBER; number <= columns; number += COLUMNS_PER_NUMBER) {
             double centre = GRID_LEFT + CELL_SIZE * (number - 1) + CELL_SIZE / 2;
-            svg.text("dim", centre, GRID_TOP - NAME_GAP, "middle", String.valueOf(number));
+            svg.text(DIM_TEXT, centre, GRID_TOP - NAME_GAP, Svg.CENTRED_AT_X, String.valueOf(number));
         }
         return svg.finish();
     }
@@ -196,13 +201,13 @@ public final class Plots {
                     .toList();
             svg.polyline("line", pixels);
             if (!pixels.isEmpty() && curves.size() <= MAX_NAMED_CURVES) {
-                drawName(svg, name, pixels.get(pixels.size() - 1), usedTextRows);
+                drawCurveName(svg, name, pixels.get(pixels.size() - 1), usedTextRows);
             }
         });
         return svg.finish();
     }
 
-    /** Draws each axis with its title, 0 and its highest value. The small offsets move a text clear of the axis. */
+    /** Draws each axis with its title, 0 and its highest value. */
     private static void drawAxes(Svg svg, String xTitle, String yTitle, double maxX, double maxY) {
         double bottom = CHART_TOP + CHART_HEIGHT;
         double right = CHART_LEFT + CHART_WIDTH;
@@ -210,14 +215,15 @@ public final class Plots {
         svg.line("axis", CHART_LEFT, bottom, right, bottom);
 
         // The labels of the y axis.
-        svg.text("dim", CHART_LEFT - NAME_GAP, CHART_TOP + 8, "end", withCommas(Math.round(maxY)));
-        svg.text("dim", CHART_LEFT - NAME_GAP, bottom, "end", "0");
-        svg.text("dim", CHART_LEFT + 4, CHART_TOP - 4, "start", yTitle);
+        double baselineOfMaxY = CHART_TOP + 8; // so that the digits end at the top of the axis
+        svg.text(DIM_TEXT, CHART_LEFT - NAME_GAP, baselineOfMaxY, Svg.ENDS_AT_X, withCommas(Math.round(maxY)));
+        svg.text(DIM_TEXT, CHART_LEFT - NAME_GAP, bottom, Svg.ENDS_AT_X, "0");
+        svg.text(DIM_TEXT, CHART_LEFT + TITLE_GAP, CHART_TOP - TITLE_GAP, Svg.STARTS_AT_X, yTitle);
 
         // The labels of the x axis.
-        svg.text("dim", right, bottom + 14, "end", Svg.number(maxX));
-        svg.text("dim", CHART_LEFT, bottom + 14, "middle", "0");
-        svg.text("dim", CHART_LEFT + CHART_WIDTH / 2, bottom + 28, "middle", xTitle);
+        svg.text(DIM_TEXT, right, bottom + AXIS_LINE_SPACING, Svg.ENDS_AT_X, Svg.number(maxX));
+        svg.text(DIM_TEXT, CHART_LEFT, bottom + AXIS_LINE_SPACING, Svg.CENTRED_AT_X, "0");
+        svg.text(DIM_TEXT, CHART_LEFT + CHART_WIDTH / 2, bottom + 2 * AXIS_LINE_SPACING, Svg.CENTRED_AT_X, xTitle);
     }
 
     /**
@@ -227,14 +233,14 @@ public final class Plots {
      *
      * @param usedTextRows the numbers ({@code y / TEXT_HEIGHT}) of the rows that have a name; this method adds one
      */
-    private static void drawName(Svg svg, String name, Point end, Set<Long> usedTextRows) {
+    private static void drawCurveName(Svg svg, String name, Point end, Set<Long> usedTextRows) {
         long y = Math.round(end.y());
         while (usedTextRows.contains(y / TEXT_HEIGHT)) {
             y -= TEXT_HEIGHT;
         }
         usedTextRows.add(y / TEXT_HEIGHT);
-        // The small offsets move the text clear of the curve, and centre it on the curve's end.
-        svg.text("", end.x() + 4, y + 3, "start", name);
+        long baseline = y + 3; // so that the middle of the letters lies at y
+        svg.text(NORMAL_TEXT, end.x() + TITLE_GAP, baseline, Svg.STARTS_AT_X, name);
     }
 
     /** The highest coordinate of any point. Returns 1 instead of 0, because callers divide by the result. */

@@ -18,24 +18,24 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the source code that the HTML page of a run ({@link CexPage}) shows. A <em>place</em> is a source location
- * such as {@code BySlot.java:21}. The page first passes each of its texts through {@link #splitIntoLinks}, which turns
- * every place into a link. Then {@link #readExcerpts} returns the lines around those places.
+ * Collects the source code that the HTML page of a run ({@link CexPage}) shows. The page first passes each of its texts
+ * through {@link #splitIntoLinks}, which turns every source location, such as {@code BySlot.java:21}, into a link. Then
+ * {@link #readExcerpts} returns the lines around those locations.
  */
 final class SourceExcerpts {
     /** Matches {@code mm/Unuse.java:21}. Group 1 is the file, with any directories. Group 2 is the optional line. */
-    private static final Pattern PLACE = Pattern.compile("((?:[\\w-]+/)*[\\w$]+\\.java)(?::([0-9]{1,9}))?");
+    private static final Pattern LOCATION = Pattern.compile("((?:[\\w-]+/)*[\\w$]+\\.java)(?::([0-9]{1,9}))?");
 
-    /** How many lines are shown above and below a place. Together they fill about one screen. */
+    /** How many lines are shown above and below a location. Together they fill about one screen. */
     private static final int CONTEXT_LINES = 20;
 
-    /** If a place has no line number, this many lines from the top of its file are shown. */
+    /** If a location has no line number, this many lines from the top of its file are shown. */
     private static final int LINES_FROM_TOP = 200;
 
-    /** The line of a place that names only a file. */
+    /** The line of a location that names only a file. */
     private static final int NO_LINE = 0;
 
-    /** A piece of a text: either a place with its file and line, or plain text, for which {@code file} is empty. */
+    /** A piece of a text: either a location with its file and line, or plain text, for which {@code file} is empty. */
     record Piece(String text, String file, int line) {
         static Piece plain(String text) {
             return new Piece(text, "", NO_LINE);
@@ -45,8 +45,17 @@ final class SourceExcerpts {
     /** A source line, and whether lines are left out before it. */
     record Line(int number, String text, boolean followsGap) {}
 
-    /** What is shown of a file. {@code origin} is the file's path, or a message that says why no lines can be shown. */
-    record Excerpt(String file, String origin, List<Line> lines) {}
+    /**
+     * What is shown of a file.
+     *
+     * @param origin the note above the lines, which says from which path they were read
+     */
+    record Excerpt(String file, String origin, List<Line> lines) {
+        /** An excerpt without lines, whose note says why there are none. */
+        static Excerpt unavailable(String file, String why) {
+            return new Excerpt(file, why, List.of());
+        }
+    }
 
     /** The implementation under test; null if it is not loaded. */
     private final @Nullable Design design;
@@ -58,21 +67,21 @@ final class SourceExcerpts {
         this.design = design;
     }
 
-    /** Splits a text into its places and the rest, and remembers the places. */
+    /** Splits a text into its locations and the rest, and remembers the locations. */
     List<Piece> splitIntoLinks(String text) {
         List<Piece> pieces = new ArrayList<>();
-        int endOfPreviousPlace = 0;
-        Matcher place = PLACE.matcher(text);
-        while (place.find()) {
-            String file = String.valueOf(place.group(1));
-            String digits = place.group(2);
+        int endOfPreviousLocation = 0;
+        Matcher location = LOCATION.matcher(text);
+        while (location.find()) {
+            String file = String.valueOf(location.group(1)); // never null, but the nullness checker cannot tell
+            String digits = location.group(2);
             int line = digits == null ? NO_LINE : Integer.parseInt(digits);
             linesByFile.computeIfAbsent(file, name -> new TreeSet<>()).add(line);
-            pieces.add(Piece.plain(text.substring(endOfPreviousPlace, place.start())));
-            pieces.add(new Piece(place.group(), file, line));
-            endOfPreviousPlace = place.end();
+            pieces.add(Piece.plain(text.substring(endOfPreviousLocation, location.start())));
+            pieces.add(new Piece(location.group(), file, line));
+            endOfPreviousLocation = location.end();
         }
-        pieces.add(Piece.plain(text.substring(endOfPreviousPlace)));
+        pieces.add(Piece.plain(text.substring(endOfPreviousLocation)));
         return pieces;
     }
 
@@ -83,11 +92,11 @@ final class SourceExcerpts {
         return excerpts;
     }
 
-    /** The lines to show of one file. {@code linkedLines} are the line numbers of the file's places. */
+    /** The lines to show of one file. {@code linkedLines} are the line numbers of the file's locations. */
     private Excerpt excerpt(String file, NavigableSet<Integer> linkedLines) {
         Path path = SourceFileSearch.find(file, design == null ? DesignOrigin.BUILT_IN : design.origin());
         if (path == null) {
-            return new Excerpt(file, "Found no " + file + " near the class path or the working directory.", List.of());
+            return Excerpt.unavailable(file, "Found no " + file + " near the class path or the working directory.");
         }
         List<String> text;
         try {
@@ -95,11 +104,11 @@ final class SourceExcerpts {
                     .lines()
                     .toList();
         } catch (IOException e) {
-            return new Excerpt(file, path + " cannot be read: " + Output.reason(e), List.of());
+            return Excerpt.unavailable(file, path + " cannot be read: " + Output.reason(e));
         }
         if (linkedLines.last() > text.size()) {
             // The source has changed since it was compiled.
-            return new Excerpt(file, path + " has no line " + linkedLines.last() + ". Compile it again.", List.of());
+            return Excerpt.unavailable(file, path + " has no line " + linkedLines.last() + ". Compile it again.");
         }
         return new Excerpt(file, path.toString(), selectLines(text, linkedLines));
     }
@@ -118,8 +127,8 @@ final class SourceExcerpts {
     }
 
     private static boolean isShown(int number, NavigableSet<Integer> linkedLines) {
-        boolean isNearPlace = linkedLines.stream().anyMatch(linked -> Math.abs(linked - number) <= CONTEXT_LINES);
+        boolean isNearLocation = linkedLines.stream().anyMatch(linked -> Math.abs(linked - number) <= CONTEXT_LINES);
         boolean isWholeFileLinked = linkedLines.contains(NO_LINE);
-        return isNearPlace || (isWholeFileLinked && number <= LINES_FROM_TOP);
+        return isNearLocation || (isWholeFileLinked && number <= LINES_FROM_TOP);
     }
 }

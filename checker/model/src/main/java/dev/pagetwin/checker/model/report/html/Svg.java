@@ -11,12 +11,17 @@ import javax.xml.stream.XMLStreamWriter;
 
 /**
  * Writes an SVG image, one element for each method call. {@link #finish} returns the text. Coordinates are pixels from
- * the top left corner. The {@code style} of an element is its CSS class, from which it gets its colours.
+ * the top left corner. An element gets its colours from its CSS class.
  */
 public final class Svg {
+    // The anchors of a text, which say where it lies relative to its x coordinate.
+    static final String STARTS_AT_X = "start";
+    static final String CENTRED_AT_X = "middle";
+    static final String ENDS_AT_X = "end";
+
     private static final XMLOutputFactory FACTORY = XMLOutputFactory.newDefaultFactory();
 
-    private final StringWriter text = new StringWriter();
+    private final StringWriter xml = new StringWriter();
     private final XMLStreamWriter out;
 
     /**
@@ -26,7 +31,7 @@ public final class Svg {
      */
     public Svg(double width, double height, String label) {
         try {
-            out = FACTORY.createXMLStreamWriter(text);
+            out = FACTORY.createXMLStreamWriter(xml);
             out.writeStartElement("svg");
             out.writeDefaultNamespace("http://www.w3.org/2000/svg");
             attributes("class", "plot", "role", "img", "aria-label", Text.visible(label));
@@ -41,7 +46,7 @@ public final class Svg {
     static String number(double value) {
         String fixed = String.format(Locale.ROOT, "%.2f", value);
         // Remove trailing zeros, and the point if no decimals remain: 2.50 becomes 2.5, and 20.00 becomes 20.
-        return fixed.contains(".") ? fixed.replaceFirst("\\.?0+$", "") : fixed;
+        return fixed.replaceFirst("\\.?0+$", "");
     }
 
     /** Writes attributes, given as a name, its value, the next name, and so on. */
@@ -51,35 +56,32 @@ public final class Svg {
         }
     }
 
-    /** A rectangle with a tooltip, unless {@code title} is empty. */
-    public Svg rect(String style, double x, double y, double width, double height, String title) {
-        return element("rect", style, title, rectangle(x, y, width, height));
-    }
-
-    private static String[] rectangle(double x, double y, double width, double height) {
-        return new String[] {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
+    /** A rectangle with a tooltip, unless {@code tooltip} is empty. */
+    public Svg rect(String cssClass, double x, double y, double width, double height, String tooltip) {
+        String[] position = {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
+        return element("rect", cssClass, tooltip, position);
     }
 
     /** A straight line between two points. */
-    public Svg line(String style, double x1, double y1, double x2, double y2) {
+    public Svg line(String cssClass, double x1, double y1, double x2, double y2) {
         // In an SVG path, M moves to a point and L draws a line to a point.
-        return path(style, "M" + point(x1, y1) + "L" + point(x2, y2));
+        return path(cssClass, "M" + point(x1, y1) + "L" + point(x2, y2));
     }
 
     /** Straight lines through the points. */
-    public Svg polyline(String style, List<Point> points) {
+    public Svg polyline(String cssClass, List<Point> points) {
         String coordinates = points.stream()
                 .map(point -> number(point.x()) + "," + number(point.y()))
                 .collect(Collectors.joining(" "));
-        return element("polyline", style, /* title= */ "", "points", coordinates);
+        return element("polyline", cssClass, /* tooltip= */ "", "points", coordinates);
     }
 
     private static String point(double x, double y) {
         return number(x) + " " + number(y);
     }
 
-    private Svg path(String style, String commands) {
-        return element("path", style, /* title= */ "", "d", commands);
+    private Svg path(String cssClass, String commands) {
+        return element("path", cssClass, /* tooltip= */ "", "d", commands);
     }
 
     /**
@@ -87,11 +89,11 @@ public final class Svg {
      *
      * @throws IllegalStateException if the JDK's XML writer rejects the element
      */
-    public Svg text(String style, double x, double y, String anchor, String words) {
+    public Svg text(String cssClass, double x, double y, String anchor, String content) {
         try {
             out.writeStartElement("text");
-            attributes("class", style, "x", number(x), "y", number(y), "text-anchor", anchor);
-            out.writeCharacters(Text.visible(words));
+            attributes("class", cssClass, "x", number(x), "y", number(y), "text-anchor", anchor);
+            out.writeCharacters(Text.visible(content));
             out.writeEndElement();
             return this;
         } catch (XMLStreamException e) {
@@ -99,15 +101,15 @@ public final class Svg {
         }
     }
 
-    /** Writes an element with these attributes, and with a tooltip unless {@code title} is empty. */
-    private Svg element(String name, String style, String title, String... namesAndValues) {
+    /** Writes an element with these attributes, and with a tooltip unless {@code tooltip} is empty. */
+    private Svg element(String name, String cssClass, String tooltip, String... namesAndValues) {
         try {
             out.writeStartElement(name);
-            attributes("class", style);
+            attributes("class", cssClass);
             attributes(namesAndValues);
-            if (!title.isEmpty()) {
+            if (!tooltip.isEmpty()) {
                 out.writeStartElement("title");
-                out.writeCharacters(Text.visible(title));
+                out.writeCharacters(Text.visible(tooltip));
                 out.writeEndElement();
             }
             out.writeEndElement();
@@ -126,7 +128,7 @@ public final class Svg {
         try {
             out.writeEndElement();
             out.flush();
-            return text.toString();
+            return xml.toString();
         } catch (XMLStreamException e) {
             throw new IllegalStateException(e);
         }

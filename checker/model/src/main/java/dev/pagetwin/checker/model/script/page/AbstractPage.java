@@ -75,8 +75,8 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         /** Tags are saved for the page's slot. */
         SAVED_TAGS("saved-tags"),
         /**
-         * The PTE is part of a contpte block. The specification has no such bit, so only an implementation sets this
-         * flag.
+         * The PTE is part of a contpte block. This flag is read from the implementation, because the specification
+         * does not model {@code PTE_CONT}.
          */
         CONT("PTE_CONT"),
         /** {@code pte_dirty}. If one PTE of a contpte block is dirty, all PTEs of the block count as dirty. */

@@ -30,7 +30,7 @@ import java.util.Set;
 final class InferredBounds {
     /** The largest machine that a step file can describe. */
     private static final Bounds LARGEST = new Bounds(
-                    /* mms= */ 26,
+                    Bounds.MAX_MMS,
                     Va.MAX,
                     Pfn.MAX,
                     SlotId.MAX,
@@ -41,40 +41,28 @@ final class InferredBounds {
             .withOffsets(1024)
             .withOrder(Bounds.MAX_ORDER);
 
-    private static final int MAX_DEVICES = 29;
-
     /** The most PTEs in a contpte block. */
     private static final int MAX_CONT = 1024;
 
-    /** The kernel calls that need large folios. The name of a call is the part of a step's name before the dot. */
-    private static final Set<String> LARGE_FOLIO_CALLS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
+    /** The code paths that need large folios. The path of a step is its name up to the dot. */
+    private static final Set<String> LARGE_FOLIO_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
 
     private final Map<MachineSize, Integer> sizes = new EnumMap<>(MachineSize.class);
 
     private InferredBounds() {}
 
     /**
-     * Returns the sizes, keyed by the names that a {@code bounds} line uses, such as {@code pages}. An optional size is
-     * left out if it has its default.
+     * Returns the sizes, keyed by the names that a {@code bounds} line uses, such as {@code pages}.
      *
-     * @param settings the sizes that the file itself sets on its {@code bounds} line, by the same names
+     * @param givenSizes the sizes that the file itself sets on its {@code bounds} line, by the same names
      */
-    static Map<String, Integer> infer(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
-        List<WrittenStep> steps = WrittenLine.steps(lines);
+    static Map<String, Integer> infer(List<WrittenLine> lines, Map<String, Word> givenSizes) throws CexException {
         InferredBounds inferred = new InferredBounds();
         inferred.startWithSmallestMachine();
-        for (WrittenStep step : steps) {
-            inferred.makeRoomForOperation(step.kind());
-            inferred.makeRoomForGivenArguments(step);
-        }
-        inferred.addSpareTag();
-        inferred.applySettings(settings);
-        for (WrittenStep step : steps) {
-            inferred.makeRoomForOmittedArguments(step);
-        }
-        if (lines.stream().anyMatch(WrittenLine.FinishLine.class::isInstance)) {
-            inferred.makeRoomToFinish(steps.size());
-        }
+        inferred.makeRoomForWhatStepsName(WrittenLine.steps(lines));
+        // Steps allocate whole folios, so the size of a folio must be settled before allocations are counted.
+        inferred.settleBlockFolioAndDeviceSizes(givenSizes);
+        inferred.makeRoomForWhatStepsAllocate(lines);
         inferred.roundAndLimit();
         return inferred.sizesByKey();
     }
@@ -89,10 +77,17 @@ final class InferredBounds {
         sizes.put(MachineSize.DATA, 2);
     }
 
+    private void makeRoomForWhatStepsName(List<WrittenStep> steps) throws CexException {
+        for (WrittenStep step : steps) {
+            makeRoomForOperation(step.kind());
+            makeRoomForGivenArguments(step);
+        }
+        addSpareTag();
+    }
+
     /** Makes room for what an operation needs whatever its arguments are. */
     private void makeRoomForOperation(OpKind operation) {
-        String call = operation.path();
-        if (LARGE_FOLIO_CALLS.contains(call)) {
+        if (LARGE_FOLIO_PATHS.contains(operation.path())) {
             raiseTo(MachineSize.ORDER, 1);
         }
         if (operation.type() == TagRange.class) {
@@ -129,24 +124,25 @@ final class InferredBounds {
      * stored that same value, nobody could tell the stored tag from a tag that is left over from boot.
      */
     private void addSpareTag() {
-        raiseTo(MachineSize.TAGS, Math.min(sizeOrOne(MachineSize.TAGS) + 1, LARGEST.tags()));
+        if (sizeOrOne(MachineSize.TAGS) < LARGEST.tags()) {
+            increase(MachineSize.TAGS, 1);
+        }
     }
 
     /**
      * Copies three sizes from the file's {@code bounds} line, because other sizes depend on them: {@code cont} (the
      * PTEs in a contpte block), {@code order} (the largest folio order) and {@code devices} (the swap devices).
      */
-    private void applySettings(Map<String, Word> settings) throws CexException {
-        applySetting(settings, MachineSize.CONT, MAX_CONT);
-        // This needs the size of a contpte block. An order that the file sets overrides it.
-        makeLargeFoliosFillContpteBlock();
-        applySetting(settings, MachineSize.ORDER, Bounds.MAX_ORDER);
-        applySetting(settings, MachineSize.DEVICES, MAX_DEVICES);
+    private void settleBlockFolioAndDeviceSizes(Map<String, Word> givenSizes) throws CexException {
+        copyIfGiven(givenSizes, MachineSize.CONT, MAX_CONT);
+        makeLargeFoliosFillContpteBlock(); // unless the file gives an order, which replaces this one
+        copyIfGiven(givenSizes, MachineSize.ORDER, Bounds.MAX_ORDER);
+        copyIfGiven(givenSizes, MachineSize.DEVICES, Bounds.MAX_DEVICES);
     }
 
     /** If the file gives this size, uses the file's value, which must be from 1 to {@code max}. */
-    private void applySetting(Map<String, Word> settings, MachineSize size, int max) throws CexException {
-        Word given = settings.get(size.key());
+    private void copyIfGiven(Map<String, Word> givenSizes, MachineSize size, int max) throws CexException {
+        Word given = givenSizes.get(size.key());
         if (given != null) {
             sizes.put(size, given.parseNumber(1, max));
         }
@@ -158,6 +154,16 @@ final class InferredBounds {
         if (stepsUseLargeFolios) {
             int blockOrder = Integer.numberOfTrailingZeros(sizeOrOne(MachineSize.CONT));
             raiseTo(MachineSize.ORDER, Math.min(blockOrder, Bounds.MAX_ORDER));
+        }
+    }
+
+    private void makeRoomForWhatStepsAllocate(List<WrittenLine> lines) throws CexException {
+        List<WrittenStep> steps = WrittenLine.steps(lines);
+        for (WrittenStep step : steps) {
+            makeRoomForOmittedArguments(step);
+        }
+        if (lines.stream().anyMatch(WrittenLine.FinishLine.class::isInstance)) {
+            makeRoomToFinish(steps.size());
         }
     }
 
@@ -187,8 +193,9 @@ final class InferredBounds {
      */
     private void makeRoomToFinish(int stepCount) {
         int addresses = sizeOrOne(MachineSize.MMS) * sizeOrOne(MachineSize.VAS);
-        // The estimate is one folio for each step, but no more than one frame for each address.
-        increase(MachineSize.PAGES, Math.min(addresses, stepCount * folioPages()));
+        int pagesIfEachStepMapsFolio = stepCount * folioPages();
+        int mappedPages = Math.min(addresses, pagesIfEachStepMapsFolio);
+        increase(MachineSize.PAGES, mappedPages);
     }
 
     /**
@@ -206,8 +213,9 @@ final class InferredBounds {
     private Map<String, Integer> sizesByKey() {
         Map<String, Integer> sizesByKey = new HashMap<>();
         sizes.forEach((size, value) -> {
-            boolean isDefault = size == MachineSize.DEVICES && value == 1;
-            if (!isDefault) {
+            // A bounds line does not accept devices=1. It says that by leaving the key out.
+            boolean isSingleDevice = size == MachineSize.DEVICES && value == 1;
+            if (!isSingleDevice) {
                 sizesByKey.put(size.key(), value);
             }
         });
@@ -248,7 +256,16 @@ final class InferredBounds {
 
     /** Bounds that accept the id of any swap device. Their other sizes do not matter. */
     private static Bounds withMostDevices() {
-        return new Bounds(1, 1, 1, /* slots= */ MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
+        Bounds oneSlotPerDevice = new Bounds(
+                /* mms= */ 1,
+                /* vas= */ 1,
+                /* pages= */ 1,
+                /* slots= */ Bounds.MAX_DEVICES,
+                /* granules= */ 1,
+                /* tags= */ 1,
+                /* data= */ 1,
+                Profile.DEFAULT);
+        return oneSlotPerDevice.withDevices(Bounds.MAX_DEVICES);
     }
 
     /** The size so far, or 1 if nothing has set it. */

@@ -33,10 +33,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class LineResults {
     /**
-     * The system calls that the kernel never ignores. Such a call may still change nothing, like a munmap of a range
-     * that is not mapped. But then the caller has what it asked for, so the line is not reported.
+     * The system calls that may change nothing although they did what was asked, like a munmap of a range that is not
+     * mapped. A line with such a call is not reported.
      */
-    private static final Set<Class<? extends Op>> NEVER_IGNORED = Set.of(
+    private static final Set<Class<? extends Op>> MAY_HAVE_NOTHING_TO_DO = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
 
     private final List<String> linesWithoutEffect = new ArrayList<>();
@@ -45,7 +45,10 @@ public final class LineResults {
 
     LineResults() {}
 
-    /** Records the result of one line, with the states before and after it. */
+    /**
+     * Records the result of one line, with the states before and after it. The specification and the design (the
+     * implementation under test) have already agreed on this result.
+     */
     void add(WrittenStep step, Op op, Machine before, Result result, Machine after) {
         String subject = "line " + step.line() + ": " + step.kind();
         Result expected = step.expected();
@@ -62,14 +65,13 @@ public final class LineResults {
         }
     }
 
-    /**
-     * Whether a step is a request that the kernel may ignore, such as a madvise. A step that only reads state
-     * ({@code OBSERVATION}) is no request. Neither is a memory access in which no kernel code runs ({@code HARDWARE}).
-     */
+    /** Whether a step is a request that the kernel may ignore, such as a madvise. */
     private static boolean mayBeIgnored(WrittenStep step) {
-        return !NEVER_IGNORED.contains(step.kind().type())
-                && step.kind().actor() != Actor.OBSERVATION
-                && !step.kind().kernelFunction().equals(Operation.HARDWARE);
+        boolean onlyReadsState = step.kind().actor() == Actor.OBSERVATION;
+        boolean runsNoKernelCode = step.kind().kernelFunction().equals(Operation.HARDWARE);
+        return !onlyReadsState
+                && !runsNoKernelCode
+                && !MAY_HAVE_NOTHING_TO_DO.contains(step.kind().type());
     }
 
     /**
@@ -83,11 +85,11 @@ public final class LineResults {
 
     /** Empties each process's record of what its reads should return. The model calls that record the ghost. */
     private static Machine withoutExpectedContents(Machine machine) {
+        Mm emptyProcess = Mm.empty(machine.bounds().vaIds());
         Machine stripped = machine;
         for (MmId mm : machine.mms().keys()) {
-            stripped = stripped.withMm(
-                    mm,
-                    machine.mm(mm).withGhost(Mm.empty(machine.bounds().vaIds()).ghost()));
+            Mm withEmptyGhost = machine.mm(mm).withGhost(emptyProcess.ghost());
+            stripped = stripped.withMm(mm, withEmptyGhost);
         }
         return stripped;
     }

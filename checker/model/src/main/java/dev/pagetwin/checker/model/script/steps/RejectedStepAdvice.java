@@ -50,19 +50,21 @@ public final class RejectedStepAdvice {
     public static @Nullable String advice(Op rejected, Machine machine) {
         // A step may include a racing access by another CPU. That access does not matter here.
         Op op = Raced.withoutRace(rejected);
-        // guard() returns the reason why the specification rejects a step, or null if the step is possible.
-        Rejection reason = op.guard(machine);
         List<String> unfinished = Finishing.unfinished(machine);
-        boolean waits = (reason != null && WAITING.contains(reason)) || isInBusyProcess(op, machine);
-        if (waits && !unfinished.isEmpty()) {
+        if (mustWait(op, machine) && !unfinished.isEmpty()) {
             return "in progress: " + String.join(", ", unfinished) + "; add '" + FinishKeyword.WORD
                     + "' before this step";
         }
-        List<String> faults = missingFaults(op, machine);
-        if (faults.isEmpty()) {
+        List<String> faultLines = missingFaultLines(op, machine);
+        if (faultLines.isEmpty()) {
             return null;
         }
-        return "the page needs a fault first; add '" + String.join("', '", faults) + "' before this step";
+        return "the page needs a fault first; add '" + String.join("', '", faultLines) + "' before this step";
+    }
+
+    private static boolean mustWait(Op op, Machine machine) {
+        Rejection rejection = op.guard(machine);
+        return (rejection != null && WAITING.contains(rejection)) || isInBusyProcess(op, machine);
     }
 
     /**
@@ -77,20 +79,23 @@ public final class RejectedStepAdvice {
      * The lines to add for the page faults that would make this step possible. Empty if the step is not an access of
      * user space to an address, or if faults do not help.
      */
-    private static List<String> missingFaults(Op op, Machine start) {
-        if (!isUserStep(op) || !(argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va)) {
-            return List.of();
+    private static List<String> missingFaultLines(Op op, Machine start) {
+        if (isUserStep(op) && argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va) {
+            KernelGoals goals = new KernelGoals(start.bounds(), /* allowed= */ step -> true);
+            Goal writeThenReadFault = goals.access(mm, va, /* write= */ true)
+                    .then(goals.access(mm, va, /* write= */ false))
+                    .firstSteps(MAX_FAULT_STEPS);
+            return linesUntilPossible(op, start, writeThenReadFault);
         }
-        KernelGoals goals = new KernelGoals(start.bounds(), /* allowed= */ step -> true);
-        // A Goal supplies steps one at a time, and then null. This Goal supplies the steps of a write fault, and then
-        // those of a read fault. The loop tries them until the rejected step becomes possible.
-        Goal faults = goals.access(mm, va, /* write= */ true)
-                .then(goals.access(mm, va, /* write= */ false))
-                .firstSteps(MAX_FAULT_STEPS);
+        return List.of();
+    }
+
+    /** Takes the goal's steps until {@code op} is possible, and returns their text. Empty if they run out before. */
+    private static List<String> linesUntilPossible(Op op, Machine start, Goal faultSteps) {
         List<String> lines = new ArrayList<>();
         Machine machine = start;
-        while (op.guard(machine) != null) {
-            Op fault = faults.next(machine);
+        while (isRejected(op, machine)) {
+            Op fault = faultSteps.next(machine);
             if (fault == null) {
                 return List.of();
             }
@@ -98,6 +103,10 @@ public final class RejectedStepAdvice {
             machine = fault.apply(machine).machine();
         }
         return lines;
+    }
+
+    private static boolean isRejected(Op op, Machine machine) {
+        return op.guard(machine) != null;
     }
 
     private static boolean isUserStep(Op op) {

@@ -88,25 +88,6 @@ public final class StepCandidates {
     }
 
     /**
-     * Parses one step in the syntax of a {@link StepFile}, and chooses the arguments that it omits. The step need not
-     * be possible.
-     *
-     * @throws CexException if the text is not a step within the machine's bounds
-     */
-    public static Op parseAndComplete(String text, Machine machine) throws CexException {
-        // Treat the text as line 1 of a file without a name. A wrapped Line has several pieces, but this Line has one.
-        Line.Piece wholeLine = new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0);
-        WordCursor words = new Line("", CexTextRules.printable(text), List.of(wholeLine)).words();
-        Word name = words.next();
-        WrittenStep step = WrittenStep.parse(/* line= */ 1, name, words);
-        // A line of a file may end with the result that it expects. That is not allowed here.
-        if (step.expected() != null) {
-            throw name.unexpected("a result", "only a step");
-        }
-        return forWrittenStep(step, machine.bounds(), /* file= */ "").chooseWithoutExpectation(machine);
-    }
-
-    /**
      * The candidates for one kind of operation. {@code values} lists the values of each argument, in order of
      * preference.
      */
@@ -123,51 +104,74 @@ public final class StepCandidates {
      * candidate at all.
      */
     public List<Op> possibleOrBestRejected(Machine machine) {
-        List<Op> possible = candidates().filter(op -> isPossible(op, machine)).toList();
-        if (!possible.isEmpty() || combinations.isEmpty()) {
-            return possible;
+        if (combinations.isEmpty()) {
+            return List.of();
         }
-        return List.of(chooseWithoutExpectation(machine));
-    }
-
-    private Op chooseWithoutExpectation(Machine machine) {
-        return choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
+        List<Op> possible = candidates().filter(op -> isPossible(op, machine)).toList();
+        return possible.isEmpty() ? List.of(chooseWithoutExpectation(machine)) : possible;
     }
 
     /**
-     * Picks a candidate by the first of these rules that applies:
+     * Parses one step in the syntax of a {@link StepFile}, and chooses the arguments that it omits. The step need not
+     * be possible.
+     *
+     * @throws CexException if the text is not a step within the machine's bounds
+     */
+    public static Op parseAndComplete(String text, Machine machine) throws CexException {
+        WordCursor words = wordsOf(text);
+        Word name = words.next();
+        WrittenStep step = WrittenStep.parse(/* line= */ 1, name, words);
+        // A line of a file may end with the result that it expects. That is not allowed here.
+        if (step.expected() != null) {
+            throw name.unexpected(/* found= */ "a result", /* expected= */ "only a step");
+        }
+        return forWrittenStep(step, machine.bounds(), /* file= */ "").chooseWithoutExpectation(machine);
+    }
+
+    /** Splits the text into words. An error about a word will point into line 1 of a file without a name. */
+    private static WordCursor wordsOf(String text) {
+        Line.Piece startOfFile = new Line.Piece(/* offset= */ 0, /* lineNumber= */ 1, /* charactersBefore= */ 0);
+        return new Line(/* file= */ "", CexTextRules.printable(text), List.of(startOfFile)).words();
+    }
+
+    private Op chooseWithoutExpectation(Machine machine) {
+        return choose(machine, /* expected= */ null, /* isAvailable= */ op -> true);
+    }
+
+    /**
+     * Picks a candidate. A file may model an old release of Linux, which lacks some operations. Of the candidates that
+     * are available in the file's release, the first of these rules that applies picks one:
      *
      * <ol>
-     *   <li>if the line expects a rejection, the first candidate that is rejected for that reason;
-     *   <li>the first possible candidate;
-     *   <li>the first candidate whose rejection tells the author what is wrong;
-     *   <li>the first candidate that the modelled release has;
-     *   <li>the first candidate.
+     *   <li>if the line expects a rejection, the first that is rejected for that reason;
+     *   <li>the first that is possible;
+     *   <li>the first whose rejection tells the author what is wrong;
+     *   <li>the first.
      * </ol>
      *
-     * @param inRelease whether the release of Linux that the file models has an operation. Older releases lack some
+     * <p>If none is available, the result is the first of all candidates, for the caller's error message.
      */
-    Op choose(Machine machine, @Nullable Result expected, Predicate<Op> inRelease) {
+    Op choose(Machine machine, @Nullable Result expected, Predicate<Op> isAvailable) {
         Op chosen = null;
         if (expected instanceof Result.Rejected rejected) {
-            chosen = firstMatching(inRelease.and(op -> op.guard(machine) == rejected.reason()));
+            chosen = firstMatching(isAvailable.and(op -> op.guard(machine) == rejected.reason()));
         }
         if (chosen == null) {
-            chosen = firstPossible(machine, inRelease);
+            chosen = firstPossible(machine, isAvailable);
         }
         if (chosen == null) {
-            chosen = firstMatching(inRelease.and(op -> hasHelpfulRejection(op, machine)));
+            chosen = firstMatching(isAvailable.and(op -> hasHelpfulRejection(op, machine)));
         }
         if (chosen == null) {
-            chosen = firstMatching(inRelease);
+            chosen = firstMatching(isAvailable);
         }
         return chosen == null ? candidate(0) : chosen;
     }
 
-    /** The first candidate that the modelled release has and the specification allows; null if there is none. */
+    /** The first available candidate that the specification allows; null if there is none. */
     @Nullable
-    Op firstPossible(Machine machine, Predicate<Op> inRelease) {
-        return firstMatching(inRelease.and(op -> isPossible(op, machine)));
+    Op firstPossible(Machine machine, Predicate<Op> isAvailable) {
+        return firstMatching(isAvailable.and(op -> isPossible(op, machine)));
     }
 
     private @Nullable Op firstMatching(Predicate<Op> test) {

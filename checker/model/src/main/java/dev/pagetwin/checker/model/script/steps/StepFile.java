@@ -13,8 +13,10 @@ import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * A parsed step file: a hand-written list of steps for the model, one on each line. With such a file, a user tests one
@@ -41,8 +43,8 @@ public final class StepFile {
     /** The steps and the {@code finish} lines, in order. */
     private final List<WrittenLine> lines;
 
-    /** One entry for each step, in order: the ways in which its omitted arguments can be filled in. */
-    private final List<StepCandidates> candidates = new ArrayList<>();
+    /** For each step, the ways in which its omitted arguments can be filled in. */
+    private final Map<WrittenStep, StepCandidates> candidatesByStep = new IdentityHashMap<>();
 
     private StepFile(String name, StepSettings settings, List<WrittenLine> lines) throws CexException {
         this.name = name;
@@ -56,7 +58,7 @@ public final class StepFile {
                 throw new CexException(
                         name, step.line(), /* column= */ 1, "a bulk step needs the bounds line of its counterexample");
             }
-            candidates.add(StepCandidates.forWrittenStep(step, bounds, name));
+            candidatesByStep.put(step, StepCandidates.forWrittenStep(step, bounds, name));
         }
     }
 
@@ -64,7 +66,7 @@ public final class StepFile {
     public static boolean hasOnlySteps(byte[] bytes) {
         boolean hasStep = false;
         for (Line line : StepFileLines.read(/* name= */ "", bytes)) {
-            String keyword = keyword(line.words()).text();
+            String keyword = readKeyword(line.words()).text();
             if (Ops.named(keyword) != null) {
                 hasStep = true;
             } else if (!StepSettings.KEYWORDS.contains(keyword) && !keyword.equals(FinishKeyword.WORD)) {
@@ -91,20 +93,19 @@ public final class StepFile {
         List<WrittenLine> lines = new ArrayList<>();
         for (Line line : StepFileLines.read(name, bytes)) {
             WordCursor words = line.words();
-            Word keyword = keyword(words);
-            // A long line may be wrapped over several lines of the file. Errors give the number of the first.
-            int lineNumber = line.pieces().get(0).lineNumber();
-            if (keyword.is(FinishKeyword.WORD)) {
+            Word keyword = readKeyword(words);
+            if (StepSettings.KEYWORDS.contains(keyword.text())) {
+                if (!lines.isEmpty()) {
+                    throw keyword.unexpected("a step; settings come before the first step");
+                }
+                settings.read(keyword, words);
+            } else if (keyword.is(FinishKeyword.WORD)) {
                 if (words.hasMore()) {
                     throw words.next().unexpected("nothing after " + FinishKeyword.WORD);
                 }
-                lines.add(new WrittenLine.FinishLine(lineNumber));
-            } else if (!StepSettings.KEYWORDS.contains(keyword.text())) {
-                lines.add(WrittenStep.parse(lineNumber, keyword, words));
-            } else if (lines.isEmpty()) {
-                settings.read(keyword, words);
+                lines.add(new WrittenLine.FinishLine(firstLineNumber(line)));
             } else {
-                throw keyword.unexpected("a step; settings come before the first step");
+                lines.add(WrittenStep.parse(firstLineNumber(line), keyword, words));
             }
         }
         if (lines.isEmpty() || lines.size() > CexLimits.MAX_STEPS) {
@@ -118,8 +119,13 @@ public final class StepFile {
         return new StepFile(name, settings, lines);
     }
 
+    /** A long line may be wrapped over several lines of the file. Errors give the number of the first. */
+    private static int firstLineNumber(Line line) {
+        return line.pieces().get(0).lineNumber();
+    }
+
     /** Consumes the optional step number and the word after it, and returns that word. */
-    private static Word keyword(WordCursor words) {
+    private static Word readKeyword(WordCursor words) {
         Word first = words.next();
         return first.text().matches("[0-9]+") ? words.next() : first;
     }
@@ -139,9 +145,9 @@ public final class StepFile {
      * @throws NotApplicable if the file's profile line asks for an option that the design does not support
      */
     public LiveRun boot(Design design, Compare compare) throws NotApplicable {
-        List<String> missing = settings.missingFrom(bounds(design).profile());
-        if (!missing.isEmpty()) {
-            throw new NotApplicable("the design does not support " + String.join(" ", missing));
+        List<String> unsupported = settings.missingFrom(bounds(design).profile());
+        if (!unsupported.isEmpty()) {
+            throw new NotApplicable("the design does not support " + String.join(" ", unsupported));
         }
         return LiveRun.boot(bounds(design), design, compare);
     }
@@ -154,13 +160,12 @@ public final class StepFile {
      */
     public LineResults runIn(LiveRun run) {
         StepFileExecution execution = new StepFileExecution(name, settings.release(), run);
-        Iterator<StepCandidates> candidatesOfSteps = candidates.iterator();
         for (WrittenLine line : lines) {
             if (execution.isOver()) {
                 break;
             }
             if (line instanceof WrittenStep step) {
-                execution.take(step, candidatesOfSteps.next());
+                execution.take(step, Objects.requireNonNull(candidatesByStep.get(step)));
             } else {
                 execution.finish();
             }

@@ -11,7 +11,6 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -27,16 +26,12 @@ final class StepFileExecution {
     /** The Linux release that the file models, or null if it names none. */
     private final @Nullable LinuxRelease release;
 
-    /** Whether that release has an operation. The file may use only such operations. */
-    private final Predicate<Op> inRelease;
-
     private final LiveRun run;
     private final LineResults results = new LineResults();
 
     StepFileExecution(String file, @Nullable LinuxRelease release, LiveRun run) {
         this.file = file;
         this.release = release;
-        this.inRelease = release == null ? op -> true : release::supports;
         this.run = run;
     }
 
@@ -51,7 +46,7 @@ final class StepFileExecution {
 
     /** Runs a {@code finish} line, which takes the remaining steps of all kernel calls in progress. */
     void finish() {
-        FinishKeyword.finishCallsIn(run, inRelease);
+        FinishKeyword.finishCallsIn(run, this::existsInRelease);
     }
 
     /**
@@ -62,31 +57,44 @@ final class StepFileExecution {
      */
     void take(WrittenStep step, StepCandidates candidates) {
         Machine before = run.machine();
-        Op op = candidates.choose(before, step.expected(), inRelease);
-        requirePossible(step, op);
+        Op op = candidates.choose(before, step.expected(), this::existsInRelease);
+        requireExistsInRelease(step, op);
+        requireNoUnexpectedRejection(step, op);
+        requirePossibleRace(step, op);
         run.take(op);
         if (!run.isOver()) {
             results.add(step, op, before, run.twin().result(), run.machine());
         }
     }
 
-    private void requirePossible(WrittenStep step, Op op) {
-        LinuxRelease linux = release;
-        if (linux != null && !linux.supports(op)) {
-            throw impossible(step, OpText.of(op) + " is not possible: " + linux.text() + " has no such step");
+    /** Older releases of Linux lack some operations. A file that names a release may not use those. */
+    private boolean existsInRelease(Op op) {
+        return release == null || release.supports(op);
+    }
+
+    private void requireExistsInRelease(WrittenStep step, Op op) {
+        if (release != null && !release.supports(op)) {
+            String problem = release.text() + " has no such step";
+            throw impossible(step, OpText.of(op) + " is not possible: " + problem);
         }
-        // The reason is null if the specification allows the step. A line may also expect a rejection as its result.
+    }
+
+    private void requireNoUnexpectedRejection(WrittenStep step, Op op) {
         Rejection reason = op.guard(run.machine());
-        if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
-            String advice = RejectedStepAdvice.advice(op, run.machine());
-            String problem =
-                    OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")";
-            if (advice == null) {
-                throw impossible(step, problem);
-            }
-            throw new BadInput(List.of(place(step) + problem, place(step) + advice));
+        if (reason == null || Objects.equals(new Result.Rejected(reason), step.expected())) {
+            return;
         }
-        // A Raced step includes an access by another CPU, which must be possible too.
+        String advice = RejectedStepAdvice.advice(op, run.machine());
+        String problem =
+                OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")";
+        if (advice == null) {
+            throw impossible(step, problem);
+        }
+        throw new BadInput(List.of(place(step) + problem, place(step) + advice));
+    }
+
+    /** A {@link Raced} step includes an access by another CPU, which must be possible too. */
+    private void requirePossibleRace(WrittenStep step, Op op) {
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw new BadInput(
                     place(step)
@@ -96,7 +104,7 @@ final class StepFileExecution {
 
     /** The error for a step that cannot run. It also lists the steps that are possible in the current state. */
     private BadInput impossible(WrittenStep step, String reason) {
-        List<String> possible = StepSuggestions.possibleSteps(run.machine(), inRelease);
+        List<String> possible = StepSuggestions.possibleSteps(run.machine(), this::existsInRelease);
         return new BadInput(
                 List.of(place(step) + reason, place(step) + "possible here: " + String.join(", ", possible)));
     }

@@ -88,40 +88,50 @@ final class StepSettings {
         Profile profile = ProfileReader.read(profileLine);
         WordCursor boundsLine = SettingsText.lineWithDefaults(file, BoundsReader.SIZE_KEYS, givenSizes, defaults);
         Bounds bounds = BoundsReader.readBounds(boundsLine, profile);
-        requireStorageIfScrubbing(bounds);
-        requireRegionsIfClaiming(bounds);
+        rejectScrubWithRegions(bounds);
+        rejectClaimWithoutRegions(bounds);
         requireSlotCacheInRelease(profile);
         return bounds;
     }
 
     /** The value that each size and option has if the file omits it. */
     private Map<String, String> defaultValues(List<WrittenLine> lines) throws CexException {
-        Preset base = preset;
+        return preset == null ? defaultsWithoutPreset(lines) : sizesAndOptionsOf(preset.bounds());
+    }
+
+    private Map<String, String> defaultsWithoutPreset(List<WrittenLine> lines) throws CexException {
         Map<String, String> defaults = new HashMap<>();
-        if (base == null) {
-            InferredBounds.infer(lines, givenSizes).forEach((name, size) -> defaults.put(name, size.toString()));
-        } else {
-            defaults.putAll(SettingsText.parsePairs(CexPrinter.formatBounds(base.bounds())));
-        }
-        Profile baseProfile = base == null ? Profile.DEFAULT : base.bounds().profile();
-        defaults.putAll(SettingsText.parsePairs(CexPrinter.formatProfile(baseProfile)));
+        InferredBounds.infer(lines, givenSizes).forEach((name, size) -> defaults.put(name, size.toString()));
+        defaults.putAll(optionsOf(Profile.DEFAULT));
         return defaults;
     }
 
-    /**
-     * {@code scrub=on} gives every new page zero tags. That conflicts with {@code regions=}, with which the memory for
-     * tags is reserved on demand, so that a new page may have no place for tags.
-     */
-    private void requireStorageIfScrubbing(Bounds bounds) throws CexException {
-        // No preset has both settings. So if they conflict, the file gives at least one, and the error points there.
-        Word culprit = givenOptions.containsKey("scrub") ? givenOptions.get("scrub") : givenSizes.get("regions");
-        if (culprit != null) {
-            BoundsReader.requireStorageForScrub(bounds, culprit);
-        }
+    /** The values as a file would write them, by name: for example, {@code "4"} for {@code "pages"}. */
+    private static Map<String, String> sizesAndOptionsOf(Bounds bounds) {
+        Map<String, String> values = SettingsText.parsePairs(CexPrinter.formatBounds(bounds));
+        values.putAll(optionsOf(bounds.profile()));
+        return values;
     }
 
-    /** {@code claim=} says when the memory for tags is reserved. That has a meaning only with {@code regions=}. */
-    private void requireRegionsIfClaiming(Bounds bounds) throws CexException {
+    /** The values as a file would write them, by name: for example, {@code "off"} for {@code "slotcache"}. */
+    private static Map<String, String> optionsOf(Profile profile) {
+        return SettingsText.parsePairs(CexPrinter.formatProfile(profile));
+    }
+
+    /**
+     * With {@code regions=}, the RAM that stores a page's tags is reserved only on demand, so a new page may have none.
+     * But {@code scrub=on} writes zero tags to every new page.
+     */
+    private void rejectScrubWithRegions(Bounds bounds) throws CexException {
+        Word errorPosition = givenOptions.containsKey("scrub") ? givenOptions.get("scrub") : givenSizes.get("regions");
+        if (errorPosition == null) {
+            return; // The file gives neither setting, and no preset has both.
+        }
+        BoundsReader.requireStorageForScrub(bounds, errorPosition);
+    }
+
+    /** {@code claim=} says when the RAM for a page's tags is reserved on demand, which needs {@code regions=}. */
+    private void rejectClaimWithoutRegions(Bounds bounds) throws CexException {
         Word claim = givenOptions.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {
             throw claim.mistake("claim= needs tag storage; put ratio= and regions= in the bounds");
@@ -150,9 +160,12 @@ final class StepSettings {
     /** The release in the preset's name, as in {@code swap+fork@linux-5.10}; or null. */
     @Nullable
     LinuxRelease release() {
-        Preset base = preset;
+        if (preset == null) {
+            return null;
+        }
+        List<String> partsOfName = List.of(preset.name().split("@"));
         for (LinuxRelease release : LinuxRelease.values()) {
-            if (base != null && List.of(base.name().split("@")).contains(release.text())) {
+            if (partsOfName.contains(release.text())) {
                 return release;
             }
         }
@@ -161,7 +174,7 @@ final class StepSettings {
 
     /** The options on the file's profile line that have another value in {@code actual}, each as {@code key=value}. */
     List<String> missingFrom(Profile actual) {
-        Map<String, String> values = SettingsText.parsePairs(CexPrinter.formatProfile(actual));
+        Map<String, String> values = optionsOf(actual);
         // formatProfile omits the default CPU, but the file may name it.
         values.put("cpu", actual.cpu().text());
         List<String> missing = new ArrayList<>();

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Prints the run of a step file (a file of hand-written steps) for its author. Each step is printed with all its
@@ -27,7 +28,7 @@ public final class Transcript {
     /**
      * If all processes together have more virtual pages than this, page states are printed only after the last step.
      */
-    private static final int MAX_FOLLOWED_PAGES = 256;
+    private static final int MAX_PAGES_TO_PRINT_PER_STEP = 256;
 
     /** The description of an address that has no PTE and no page. Every address starts like this. */
     private static final String EMPTY = AbstractPage.EMPTY.toString();
@@ -35,7 +36,7 @@ public final class Transcript {
     private final StringBuilder text = new StringBuilder();
 
     /** For each process, the state of each of its pages as it was last printed. */
-    private final Map<MmId, List<String>> lastShown = new HashMap<>();
+    private final Map<MmId, List<String>> lastPrinted = new HashMap<>();
 
     private final LiveRun run;
     private final Twin twin;
@@ -68,34 +69,35 @@ public final class Transcript {
                 stepNumber,
                 OpText.of(op),
                 twin.result().text()));
-        if (bounds.mms() * bounds.vas() <= MAX_FOLLOWED_PAGES) {
-            showChanges();
+        if (bounds.mms() * bounds.vas() <= MAX_PAGES_TO_PRINT_PER_STEP) {
+            printChanges();
         }
     }
 
     /** Stops the recording, and returns the text. Call this only if the run has not failed. */
     public String stopAndGetText() {
-        run.afterEachStep(op -> {});
-        showChanges();
+        Consumer<Op> noListener = op -> {};
+        run.afterEachStep(noListener);
+        printChanges();
         return text.toString();
     }
 
     /** Prints the pages whose state has changed. Adjacent pages that change to the same state share a line. */
-    private void showChanges() {
+    private void printChanges() {
         for (MmId mm : twin.machine().bounds().mmIds()) {
             List<String> now = describePages(mm);
-            List<String> before = lastShown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
+            List<String> before = lastPrinted.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
             int first = 0;
             while (first < now.size()) {
                 int changedPages = countPagesChangedAlike(before, now, first);
                 if (changedPages == 0) {
                     first++;
                 } else {
-                    showRange(mm, first, changedPages, now.get(first));
+                    printRange(mm, first, changedPages, now.get(first));
                     first += changedPages;
                 }
             }
-            lastShown.put(mm, now);
+            lastPrinted.put(mm, now);
         }
     }
 
@@ -130,7 +132,7 @@ public final class Transcript {
     }
 
     /** Prints a comment such as {@code # A v0..v3: no-pte no-folio}. */
-    private void showRange(MmId mm, int first, int pageCount, String state) {
+    private void printRange(MmId mm, int first, int pageCount, String state) {
         String range = Va.of(first) + (pageCount == 1 ? "" : ".." + Va.of(first + pageCount - 1));
         text.append("    # " + mm + " " + range + ": " + state + "\n");
     }
