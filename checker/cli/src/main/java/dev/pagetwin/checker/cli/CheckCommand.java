@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.ShardOptions;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;

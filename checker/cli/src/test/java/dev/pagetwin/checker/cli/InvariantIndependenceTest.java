@@ -31,7 +31,7 @@ class InvariantIndependenceTest {
             Map.entry(
                     "Derived",
                     "cachedAt claimed entries folio free head mappedContent mappings mappingsOfFolio"
-                            + " migrationTarget offset pagesOf pins pinsOfFolio references slotOf stored users"),
+                            + " migrationTarget offset pagesOf pins pinsOfFolio references slotOf stored swapCount"),
             Map.entry("CallQueries", "installs pteLocked writeLocked"),
             Map.entry("SwapDeviceQueries", "deviceStateOf swapoffRunning"),
             Map.entry(

@@ -1,7 +1,5 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.options;
 
-import dev.pagetwin.checker.cli.options.Converters;
-import dev.pagetwin.checker.cli.options.EngineOptions;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.time.Duration;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -9,7 +7,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The engine of a search of the model, and the number of parts into which a cluster divides that search. */
-final class ShardOptions {
+public final class ShardOptions {
     private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(10);
 
     @Mixin
@@ -23,19 +21,17 @@ final class ShardOptions {
                     + "twice the local threads, or 64 on a cluster; explore uses fewer while its levels are small.")
     private @Nullable Integer shards;
 
-    boolean isLocal() {
+    public boolean isLocal() {
         return engine.isLocal();
     }
 
     /** The cluster for a random search, or null for this process. */
-    @Nullable
-    SearchCluster connect() {
+    public @Nullable SearchCluster connect() {
         return engine.connect(shards, null, null);
     }
 
     /** The cluster for an exhaustive search, or null for this process. */
-    @Nullable
-    SearchCluster connect(@Nullable String checkpoint) {
+    public @Nullable SearchCluster connect(@Nullable String checkpoint) {
         return engine.connect(shards, checkpoint, CHECKPOINT_INTERVAL);
     }
 }
