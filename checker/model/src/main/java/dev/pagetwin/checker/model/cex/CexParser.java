@@ -58,7 +58,7 @@ public final class CexParser {
     private static final Pattern HARM = Pattern.compile("step ([0-9]+), ([A-Z][A-Za-z0-9]*): (.+)");
 
     private final LineCursor lines;
-    private final FieldReader fields;
+    private final CexFieldReader fields;
 
     /** The machine of a counterexample: the name of its configuration (the preset), and its sizes and settings. */
     private record PresetAndBounds(String preset, Bounds bounds) {}
@@ -78,7 +78,7 @@ public final class CexParser {
 
     private CexParser(LineCursor lines) {
         this.lines = lines;
-        this.fields = new FieldReader(lines);
+        this.fields = new CexFieldReader(lines);
     }
 
     static Counterexample parse(LineCursor lines) throws CexException {
@@ -100,7 +100,7 @@ public final class CexParser {
         String source = fields.readFreeText("source", /* expected= */ "a source");
         readSeparator();
 
-        StepReader stepReader = new StepReader(machine.bounds());
+        CexStepReader stepReader = new CexStepReader(machine.bounds());
         List<String> description = stepReader.readDescription(lines);
         List<Step> steps = stepReader.readSteps(lines);
 
@@ -146,7 +146,7 @@ public final class CexParser {
     private PresetAndBounds readBoundsAndProfile() throws CexException {
         WordCursor words = fields.read("bounds");
         Word presetWord = words.next();
-        String preset = FieldReader.parsePresetName(presetWord);
+        String preset = CexFieldReader.parsePresetName(presetWord);
         BoundsReader.Sizes sizes = BoundsReader.readSizes(words);
         // The line may end with the regions of RAM that hold tags.
         List<Region> regions = BoundsReader.readRegions(words, sizes);
@@ -172,7 +172,7 @@ public final class CexParser {
         }
         addProperty(word, word.text(), broken);
         words.requireEndOfLine();
-        FieldReader.requireFitsOnLine(word, String.join(", ", broken).length());
+        CexFieldReader.requireFitsOnLine(word, String.join(", ", broken).length());
         return broken;
     }
 
@@ -249,7 +249,7 @@ public final class CexParser {
             throw phrase.unexpected(
                     "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
-        FieldReader.requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
+        CexFieldReader.requireFitsOnLine(phrase, CexTextRules.length(phrase.text()));
         String property = String.valueOf(parts.group(2));
         String sentence = String.valueOf(parts.group(3));
         return HarmReader.read(property, sentence);

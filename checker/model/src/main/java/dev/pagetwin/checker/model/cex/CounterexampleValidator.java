@@ -48,11 +48,11 @@ final class CounterexampleValidator {
      */
     static void checkSteps(Bounds bounds, List<Step> steps, @Nullable Impact impact) {
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= CexLimits.MAX_STEPS);
-        requireValid("steps", steps.toString(), StepReader.canBeReadBack(bounds, steps));
+        requireValid("steps", steps.toString(), CexStepReader.canBeReadBack(bounds, steps));
         if (impact != null) {
             String harm = impact.harm().words();
             requireValid("harm", harm, CexTextRules.isFreeText(harm, CexLimits.MAX_DESCRIPTION_LENGTH));
-            requireValid("steps", impact.steps().toString(), StepReader.canBeReadBack(bounds, impact.steps()));
+            requireValid("steps", impact.steps().toString(), CexStepReader.canBeReadBack(bounds, impact.steps()));
         }
     }
 

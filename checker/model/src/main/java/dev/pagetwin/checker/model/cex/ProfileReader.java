@@ -40,9 +40,9 @@ public final class ProfileReader {
      * @throws CexException if a setting is missing or malformed
      */
     public static Profile read(WordCursor words) throws CexException {
-        SaveAt save = FieldReader.parseChoice(nextValue(words, "save"), SaveAt.values(), ValueText::text);
+        SaveAt save = CexFieldReader.parseChoice(nextValue(words, "save"), SaveAt.values(), ValueText::text);
         boolean hasSlotCache = readSlotCache(words);
-        Device device = FieldReader.parseChoice(nextValue(words, "device"), Device.values(), ValueText::text);
+        Device device = CexFieldReader.parseChoice(nextValue(words, "device"), Device.values(), ValueText::text);
         boolean scrubs = readScrub(words);
         Claim claim = readClaim(words);
         Cpu cpu = readCpu(words);
@@ -75,14 +75,14 @@ public final class ProfileReader {
         }
         // Any other word must be claim=, and nextValue() reports an error if it is not.
         Claim[] nonDefaultClaims = {Claim.WHEN_TAGGED, Claim.ALWAYS};
-        return FieldReader.parseChoice(nextValue(words, "claim"), nonDefaultClaims, ValueText::text);
+        return CexFieldReader.parseChoice(nextValue(words, "claim"), nonDefaultClaims, ValueText::text);
     }
 
     private static Cpu readCpu(WordCursor words) throws CexException {
         if (!words.nextHasKey("cpu")) {
             return Cpu.DEFAULT;
         }
-        return FieldReader.parseChoice(nextValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text);
+        return CexFieldReader.parseChoice(nextValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text);
     }
 
     /** Reads the next word, which must be {@code key=value}, and returns the value. */

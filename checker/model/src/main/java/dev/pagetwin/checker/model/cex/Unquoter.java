@@ -131,7 +131,7 @@ final class Unquoter {
         private Section section = Section.HEADER;
 
         /** The fields that are still to come, in order. */
-        private final List<String> remainingFields = new ArrayList<>(FieldReader.NAMES);
+        private final List<String> remainingFields = new ArrayList<>(CexFieldReader.NAMES);
 
         private int nextStepNumber = 1;
 

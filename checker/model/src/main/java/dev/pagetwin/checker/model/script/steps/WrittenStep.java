@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.StepReader;
+import dev.pagetwin.checker.model.cex.CexStepReader;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.WordCursor;
 import dev.pagetwin.spec.Result;
@@ -84,7 +84,7 @@ record WrittenStep(
                     + FinishKeyword.WORD + "' completes the calls in progress");
         }
         try {
-            return StepReader.parseOpKind(name);
+            return CexStepReader.parseOpKind(name);
         } catch (CexException unknown) {
             throw name.mistake(unknown.problem()
                     + " (each line is one step of pagetwin list ops; a whole call belongs in a litmus test)");
@@ -99,6 +99,6 @@ record WrittenStep(
         if (phrase.text().matches("1[0-5]")) {
             return new Result.Value(Integer.parseInt(phrase.text()));
         }
-        return StepReader.parseResult(phrase);
+        return CexStepReader.parseResult(phrase);
     }
 }

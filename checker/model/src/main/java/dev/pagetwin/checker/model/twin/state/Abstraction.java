@@ -47,7 +47,7 @@ public final class Abstraction {
     private final MmAbstraction addressSpaces;
     private final SwapAbstraction swap;
     private final CounterAbstraction counters;
-    private final HiddenStateReader hiddenStateReader;
+    private final HiddenStateAbstraction hiddenStateReader;
 
     public Abstraction(KernelView view, Bounds bounds) {
         this.bounds = bounds;
@@ -58,7 +58,7 @@ public final class Abstraction {
         this.addressSpaces = new MmAbstraction(view);
         this.swap = new SwapAbstraction(view, bounds, tags);
         this.counters = new CounterAbstraction(view, bounds);
-        this.hiddenStateReader = new HiddenStateReader(view, bounds, tags);
+        this.hiddenStateReader = new HiddenStateAbstraction(view, bounds, tags);
     }
 
     /** The implementation's state, with all tolerances applied and with the specification's ghost state. */

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  * such as {@code design mte}. Each method that takes a {@code field} reads the next line, which must be that field. A
  * parameter {@code expected} describes the value, for an error message.
  */
-final class FieldReader {
+final class CexFieldReader {
     /** The names of the fields, in the order in which a file has them. */
     static final List<String> NAMES = List.of(
             "id", "title", "design", "bug", "bounds", "profile", "compare", "verdict", "breaks", "minimal", "source",
@@ -18,7 +18,7 @@ final class FieldReader {
 
     private final LineCursor lines;
 
-    FieldReader(LineCursor lines) {
+    CexFieldReader(LineCursor lines) {
         this.lines = lines;
     }
 

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A separator line {@code ---} ends the section. Errors are made by {@code word.unexpected(expected)}, which points
  * at the word and says "found ..., expected ...".
  */
-public final class StepReader {
+public final class CexStepReader {
     private static final List<String> OPERATION_NAMES =
             Ops.KINDS.stream().map(OpKind::name).toList();
 
@@ -41,7 +41,7 @@ public final class StepReader {
     /** Caches the legal values of each argument on this machine. */
     private final Map<OpKind.Arg, ArgumentValues> legalValuesByArg = new HashMap<>();
 
-    StepReader(Bounds bounds) {
+    CexStepReader(Bounds bounds) {
         this.bounds = bounds;
     }
 
@@ -197,7 +197,7 @@ public final class StepReader {
      * result that is a value must have one hexadecimal digit.
      */
     static boolean canBeReadBack(Bounds bounds, List<Step> steps) {
-        StepReader reader = new StepReader(bounds);
+        CexStepReader reader = new CexStepReader(bounds);
         return steps.stream()
                 .allMatch(step -> RESULTS.containsKey(step.result().text()) && reader.isWithinBounds(step.op()));
     }

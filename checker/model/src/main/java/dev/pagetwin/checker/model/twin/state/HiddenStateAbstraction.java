@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * Reads the parts of the implementation's state that the {@link Abstraction} hides: the tag memory of every frame, even
  * an untagged one, and the data and saved tags of every swap slot, even an unused one.
  */
-final class HiddenStateReader {
+final class HiddenStateAbstraction {
     /** Stands for the process and the address in a query about a swap slot that concerns no particular PTE. */
     private static final int UNSPECIFIED = -1;
 
@@ -22,7 +22,7 @@ final class HiddenStateReader {
     /** The object that {@link #read} fills and returns each time. */
     private @MonotonicNonNull HiddenState lastHiddenState;
 
-    HiddenStateReader(KernelView view, Bounds bounds, byte[] tagBuffer) {
+    HiddenStateAbstraction(KernelView view, Bounds bounds, byte[] tagBuffer) {
         this.bounds = bounds;
         this.view = view;
         this.tags = tagBuffer;
