@@ -212,7 +212,7 @@ class MachinePropertyTest {
                     || op instanceof Batch.Zap
                     || op instanceof Batch.Move
                     || op instanceof Batch.Fork
-                    || Ops.kindOf(op).path().matches("mremap|fork|fork-copy");
+                    || Ops.kindOf(op).codePath().matches("mremap|fork|fork-copy");
             if (Ops.kindOf(op).actor() != Actor.PROGRAM && !asked) {
                 Map<Object, Object> expected = stored(before);
                 if (op instanceof LazyFree.Discard d

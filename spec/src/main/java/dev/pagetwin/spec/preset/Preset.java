@@ -62,7 +62,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
 
     /** The kernel paths that a preset must enable explicitly. */
     public static final Set<String> OPTIONAL_PATHS = Ops.KINDS.stream()
-            .map(OpKind::path)
+            .map(OpKind::codePath)
             .filter(path -> !CORE.contains(path) && !path.equals(STORAGE))
             .collect(Collectors.toUnmodifiableSet());
 
@@ -82,7 +82,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
 
     /** Whether an operation is enabled; some values of its arguments may still be disabled. */
     public boolean enables(OpKind kind) {
-        return !disabled.contains(kind.name()) && enablesPath(kind.path());
+        return !disabled.contains(kind.name()) && enablesPath(kind.codePath());
     }
 
     /** Whether an argument may have this value. */

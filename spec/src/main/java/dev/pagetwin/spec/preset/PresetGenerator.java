@@ -83,7 +83,7 @@ final class PresetGenerator {
     /** The paths that a preset must enable for these operations. The other paths need no enabling. */
     private static Set<String> optionalPathsOf(Set<String> operations) {
         return operations.stream()
-                .map(name -> TableText.operation(name).path())
+                .map(name -> TableText.operation(name).codePath())
                 .filter(Preset.OPTIONAL_PATHS::contains)
                 .collect(Collectors.toUnmodifiableSet());
     }
@@ -92,7 +92,7 @@ final class PresetGenerator {
     private static Set<String> unwantedOperations(Preset preset, Set<String> wanted) {
         Set<String> unwanted = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
-            if (preset.enablesPath(kind.path()) && !wanted.contains(kind.name())) {
+            if (preset.enablesPath(kind.codePath()) && !wanted.contains(kind.name())) {
                 unwanted.add(kind.name());
             }
         }

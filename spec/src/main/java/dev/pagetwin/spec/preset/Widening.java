@@ -129,8 +129,8 @@ public enum Widening {
     private static boolean worksOnSecondPage(OpKind kind, Preset original) {
         // If mmap cannot make a tagged VMA, the second page needs mprotect to get one.
         boolean needsMprotectForTags = original.disabled().contains("mmap mte=yes");
-        return PATHS_OF_SECOND_PAGE.contains(kind.path())
-                || (needsMprotectForTags && kind.path().equals("mprotect"));
+        return PATHS_OF_SECOND_PAGE.contains(kind.codePath())
+                || (needsMprotectForTags && kind.codePath().equals("mprotect"));
     }
 
     /** Whether a state has reached the {@link #goal}. */

@@ -124,9 +124,9 @@ class PresetTest {
     /** Decides from an operation's text whether it is disabled, independently of the preset's own code. */
     private static Predicate<Op> frozen(Preset preset, OpKind kind) {
         boolean off =
-                Preset.OPTIONAL_PATHS.contains(kind.path()) && !preset.paths().contains(kind.path());
+                Preset.OPTIONAL_PATHS.contains(kind.codePath()) && !preset.paths().contains(kind.codePath());
         boolean unmanaged =
-                kind.path().equals(Preset.STORAGE) && preset.bounds().regions().isEmpty();
+                kind.codePath().equals(Preset.STORAGE) && preset.bounds().regions().isEmpty();
         if (off || unmanaged || preset.disabled().contains(kind.name())) {
             return op -> true;
         }
@@ -147,7 +147,7 @@ class PresetTest {
 
     @Test
     void theCoreNamesPathsThatExist() {
-        assertThat(Ops.KINDS.stream().map(OpKind::path)).containsAll(Preset.CORE);
+        assertThat(Ops.KINDS.stream().map(OpKind::codePath)).containsAll(Preset.CORE);
     }
 
     @TestFactory

@@ -91,7 +91,7 @@ final class HuntResults {
         HuntReport report = new HuntReport(randomSeed, rows, interruptedIds);
         interruptedIds.forEach(id -> tests.add(testOfMissedBug(id, "interrupted")));
         // The HTML report links to the counterexample of each bug that was found.
-        List<RunPage.Found> links = rows.stream()
+        List<RunPage.CexLink> links = rows.stream()
                 .flatMap(row -> FailureResults.linksToPage(row.search().counterexample()).stream())
                 .toList();
         // The last argument builds the HTML report on demand, from the final line of the command's output.

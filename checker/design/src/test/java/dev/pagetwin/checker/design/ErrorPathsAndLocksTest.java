@@ -147,6 +147,6 @@ class ErrorPathsAndLocksTest {
     }
 
     private static long states(ExplorationResult result) {
-        return result.outcome().distinct();
+        return result.outcome().distinctStates();
     }
 }

@@ -131,10 +131,10 @@ class RefinementOfDesignsTest {
     void copiedFieldsGiveTheStatesOfTheReference() throws Exception {
         assertThat(explore(design("Plain"), "tiny-swap-in-free", Compare.REFINEMENT)
                         .outcome()
-                        .distinct())
+                        .distinctStates())
                 .isEqualTo(explore(new StaleReference(), "tiny-swap-in-free", Compare.STATE)
                         .outcome()
-                        .distinct());
+                        .distinctStates());
     }
 
     @Test
@@ -191,7 +191,7 @@ class RefinementOfDesignsTest {
             RandomSearch.FailingRun found = search.run(1, Limit.ofSteps(2_000), Progress.NONE);
             if (found != null) {
                 Op last = found.ops().get(found.ops().size() - 1);
-                failingPaths.add(Ops.kindOf(last).path());
+                failingPaths.add(Ops.kindOf(last).codePath());
             }
         }
         assertThat(String.join(" ", failingPaths)).isEqualTo(failingPath);

@@ -77,7 +77,7 @@ class SpreadDirtyBitTest {
                     Exploration.run(full.settings().withTrustInSpecification(true), Options.defaults());
 
             assertThat(trusting.failingSteps()).isEqualTo(full.failingSteps());
-            assertThat(trusting.outcome().distinct()).isEqualTo(full.outcome().distinct());
+            assertThat(trusting.outcome().distinctStates()).isEqualTo(full.outcome().distinctStates());
         }
     }
 

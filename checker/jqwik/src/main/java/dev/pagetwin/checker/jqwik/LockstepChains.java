@@ -382,7 +382,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         Set<OpKind> kinds = new HashSet<>();
         for (String name : names) {
             List<OpKind> named = Ops.KINDS.stream()
-                    .filter(kind -> kind.name().equals(name) || kind.path().equals(name))
+                    .filter(kind -> kind.name().equals(name) || kind.codePath().equals(name))
                     .toList();
             if (named.isEmpty()) {
                 List<String> known = Ops.KINDS.stream().map(OpKind::name).toList();

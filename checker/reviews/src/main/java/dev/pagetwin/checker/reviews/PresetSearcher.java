@@ -114,7 +114,7 @@ final class PresetSearcher {
         Counterexample cex = failing == null
                 ? null
                 : ExhaustiveTraceSimplifier.toCounterexample(design, explored.compareForReplay(), bug, preset, failing);
-        long statesVisited = explored.outcome().distinct();
+        long statesVisited = explored.outcome().distinctStates();
         return new Answer(design, preset, statesVisited, whyIncomplete(explored), cex);
     }
 

@@ -59,7 +59,7 @@ public final class OpKind {
     }
 
     /** The kernel code path to which the operation belongs, such as {@code reclaim}: its name up to the dot. */
-    public String path() {
+    public String codePath() {
         return path;
     }
 

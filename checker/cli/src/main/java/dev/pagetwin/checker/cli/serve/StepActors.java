@@ -53,7 +53,7 @@ final class StepActors {
         OpKind kind = Ops.kindOf(op);
         for (Map.Entry<String, Set<String>> actor : ACTORS.entrySet()) {
             // kind.path() is the step's name up to the dot, such as "reclaim" for "reclaim.unmap".
-            if (actor.getValue().contains(kind.name()) || actor.getValue().contains(kind.path())) {
+            if (actor.getValue().contains(kind.name()) || actor.getValue().contains(kind.codePath())) {
                 return actor.getKey();
             }
         }

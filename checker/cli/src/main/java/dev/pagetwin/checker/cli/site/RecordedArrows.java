@@ -60,7 +60,7 @@ record RecordedArrows(ArrowTraces traces, List<SeenOnLinux> kernels) {
     List<ArrowTrace> tracesByImportance(Arrow arrow) {
         // false sorts before true.
         Comparator<ArrowTrace> importance = Comparator.comparing(ArrowTrace::isSparcAdi)
-                .thenComparing(trace -> !Preset.CORE.contains(trace.operation().path()))
+                .thenComparing(trace -> !Preset.CORE.contains(trace.operation().codePath()))
                 .thenComparing(trace -> !wasSeenOnLinux(arrow, trace.operation().name()))
                 .thenComparingInt(trace -> trace.steps().size());
         return traces.tracesOf(arrow).stream().sorted(importance).toList();

@@ -25,7 +25,7 @@ public record RunPage(
         String command,
         VerdictLine lastLine,
         List<String> notes,
-        List<Found> found,
+        List<CexLink> found,
         List<Section> sections,
         Record document) {
     /** The report's file name. */
@@ -37,7 +37,7 @@ public record RunPage(
      * @param page the report's file name
      * @param breaks the properties that the counterexample breaks
      */
-    public record Found(String page, String id, String title, int steps, String breaks) {}
+    public record CexLink(String page, String id, String title, int steps, String breaks) {}
 
     /**
      * A section of the report.

@@ -21,7 +21,7 @@ public final class Templates {
     private static final Gson GSON = new GsonBuilder().serializeNulls().create();
 
     private static final Mustache.Compiler COMPILER = Mustache.compiler()
-            .withEscaper(text -> Escapers.HTML.escape(Text.visible(text)))
+            .withEscaper(text -> Escapers.HTML.escape(Text.escapeInvisible(text)))
             .strictSections(true)
             .emptyStringIsFalse(true)
             .zeroIsFalse(true);

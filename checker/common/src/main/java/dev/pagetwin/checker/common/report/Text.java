@@ -5,7 +5,7 @@ public final class Text {
     private Text() {}
 
     /** Replaces control and formatting characters, such as bidi overrides, with their code points. */
-    public static String visible(String text) {
+    public static String escapeInvisible(String text) {
         StringBuilder out = new StringBuilder();
         text.codePoints().forEach(c -> {
             int type = Character.getType(c);

@@ -79,7 +79,7 @@ public final class ObjectText {
             return "0x" + Long.toHexString(word);
         }
         String text = value.toString();
-        return Text.visible(text.length() <= MAX_LENGTH ? text : text.substring(0, MAX_LENGTH) + "...");
+        return Text.escapeInvisible(text.length() <= MAX_LENGTH ? text : text.substring(0, MAX_LENGTH) + "...");
     }
 
     static String typeName(Object object) {

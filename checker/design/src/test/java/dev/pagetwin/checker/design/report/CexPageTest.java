@@ -134,8 +134,8 @@ class CexPageTest {
 
     @Test
     void bidiControlCharactersAreVisible() {
-        assertThat(Text.visible("a\u202eb\u200fc\u0007\n")).isEqualTo("a<U+202E>b<U+200F>c<U+0007><U+000A>");
-        assertThat(Text.visible("\u05e9\u05dc \ud83d\ude00")).isEqualTo("\u05e9\u05dc \ud83d\ude00");
+        assertThat(Text.escapeInvisible("a\u202eb\u200fc\u0007\n")).isEqualTo("a<U+202E>b<U+200F>c<U+0007><U+000A>");
+        assertThat(Text.escapeInvisible("\u05e9\u05dc \ud83d\ude00")).isEqualTo("\u05e9\u05dc \ud83d\ude00");
     }
 
     @Test

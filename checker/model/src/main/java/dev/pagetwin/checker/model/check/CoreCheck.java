@@ -111,7 +111,7 @@ public final class CoreCheck {
             // The reason says why the search has stopped early. It is null if every state was visited.
             String reason = result.reason();
             String message = reason == null
-                    ? Phrases.count(result.distinct(), "state")
+                    ? Phrases.count(result.distinctStates(), "state")
                     : model.name() + " was not exhausted: " + reason;
             return new CoreSearch(model.name(), message, /* trace= */ List.of(), /* exhausted= */ reason == null);
         }

@@ -143,7 +143,7 @@ public final class FailureResults {
     }
 
     /** The link to a counterexample's HTML report, if there is a counterexample. */
-    public static List<RunPage.Found> linksToPage(@Nullable Counterexample cex) {
+    public static List<RunPage.CexLink> linksToPage(@Nullable Counterexample cex) {
         return cex == null ? List.of() : List.of(CexPage.link(cex));
     }
 }

@@ -76,7 +76,7 @@ record RandomCheckReporter(
         tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design));
 
         CheckReport.Failure failure = report.failure();
-        List<RunPage.Found> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
+        List<RunPage.CexLink> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
         Throughput throughput = findings.budgeted().throughput();
         return new RunResult(
                 tests,
@@ -150,7 +150,7 @@ record RandomCheckReporter(
                 files.filesReplayed() + replayed,
                 files.filesAsExpected() + passed,
                 files.unexpectedResults(),
-                files.isReproducedByBugId(),
+                files.caughtByBugId(),
                 /* ranOnChosenDesign= */ true,
                 skips);
     }

@@ -126,7 +126,7 @@ final class TableFile {
         // A search is finished if it has visited every state, or has passed its limit on states. Any other search was
         // cut short by an interrupt or a full heap, so a later command must run it again.
         boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
-                || row.outcome().distinct() > row.settings().maxStates();
+                || row.outcome().distinctStates() > row.settings().maxStates();
         if (target != null && finished && row.failingSteps() == null) {
             Output.write(target, new Gson().toJson(new SavedResult(row.outcome(), row.peakBytes(), row.nanos())));
         }

@@ -116,10 +116,10 @@ final class HarmSearch {
      * its {@link OpKind#path}: {@code reclaim.unmap} belongs to the group {@code reclaim}.
      */
     private Preset focusedPreset(Preset preset) {
-        Set<String> groups = cex.ops().stream().map(op -> Ops.kindOf(op).path()).collect(Collectors.toSet());
+        Set<String> groups = cex.ops().stream().map(op -> Ops.kindOf(op).codePath()).collect(Collectors.toSet());
         groups.addAll(SWAP_ROUND_TRIP);
         Set<String> disabled = Ops.KINDS.stream()
-                .filter(kind -> !groups.contains(kind.path()))
+                .filter(kind -> !groups.contains(kind.codePath()))
                 .map(OpKind::name)
                 .collect(Collectors.toSet());
         // Switch on all optional groups, and then take the disabled operations out again.

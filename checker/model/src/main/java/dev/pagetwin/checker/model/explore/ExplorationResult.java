@@ -54,7 +54,7 @@ public record ExplorationResult(
     /** The depth of the deepest state. */
     public int depth() {
         // The search is breadth-first, and has one level of states for each depth, starting with depth 0.
-        return outcome.levels().size() - 1;
+        return outcome.newStatesByDepth().size() - 1;
     }
 
     // ---- progress, which means that there is no deadlock and no leak

@@ -85,7 +85,7 @@ public record CheckJson(
         for (int activity = 0; activity < InFlight.ALL.size(); activity++) {
             Map<String, Long> row = new LinkedHashMap<>();
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
-                row.put(Ops.KINDS.get(operation).name(), races.taken(activity, operation));
+                row.put(Ops.KINDS.get(operation).name(), races.timesOccurred(activity, operation));
             }
             rows.put(InFlight.ALL.get(activity).name(), row);
         }
@@ -142,7 +142,7 @@ public record CheckJson(
                     replayed.filesReplayed(),
                     replayed.filesAsExpected(),
                     replayed.unexpectedResults(),
-                    replayed.isReproducedByBugId(),
+                    replayed.caughtByBugId(),
                     replayed.ranOnChosenDesign() ? replayed.skippedByReason() : null);
         }
     }

@@ -38,7 +38,7 @@ public final class CheckText {
         ReplaySummary replayed = report.replayed();
         // If the user has not chosen an implementation to test, the check also tests itself on planted bugs.
         if (!replayed.ranOnChosenDesign()) {
-            int bugs = replayed.isReproducedByBugId().size();
+            int bugs = replayed.caughtByBugId().size();
             long caught = replayed.reproducedBugCount();
             String share = caught == bugs ? "all " : caught + " of ";
             scope.add(Heading.SELF_TEST, "caught " + share + Phrases.count(bugs, "seeded (deliberately planted) bug"));

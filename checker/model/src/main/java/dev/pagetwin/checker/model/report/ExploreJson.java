@@ -107,11 +107,11 @@ record ExploreJson(
             return new PresetJson(
                     row.settings().preset().name(),
                     row.isExhausted(),
-                    outcome.distinct(),
+                    outcome.distinctStates(),
                     outcome.transitions(),
                     row.depth(),
                     row.settings().preset().features().isEmpty() ? null : row.statesWithFeaturesTogether(),
-                    outcome.levels(),
+                    outcome.newStatesByDepth(),
                     row.stuckStates(),
                     new ProgressJson(
                             row.provesProgress(),
@@ -159,7 +159,7 @@ record ExploreJson(
         static PresetTiming of(ExplorationResult row) {
             return new PresetTiming(
                     Json.seconds(row.nanos()),
-                    ExploreReport.perSecond(row.outcome().distinct(), row),
+                    ExploreReport.perSecond(row.outcome().distinctStates(), row),
                     ExploreReport.perSecond(row.outcome().transitions(), row),
                     row.peakBytes());
         }

@@ -125,7 +125,7 @@ public record ExploreReport(
     }
 
     private static long statesVisited(ExplorationResult search) {
-        return search.outcome().distinct();
+        return search.outcome().distinctStates();
     }
 
     // ---- a failure

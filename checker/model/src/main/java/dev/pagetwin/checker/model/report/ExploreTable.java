@@ -43,7 +43,7 @@ public final class ExploreTable {
         finished.append(line(
                 preset.name(),
                 CexPrinter.formatBounds(preset.bounds()),
-                row.outcome().distinct(),
+                row.outcome().distinctStates(),
                 row.outcome().transitions(),
                 row.depth(),
                 preset.features().isEmpty() ? "-" : row.statesWithFeaturesTogether(),

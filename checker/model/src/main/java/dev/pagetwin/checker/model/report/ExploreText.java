@@ -113,14 +113,14 @@ final class ExploreText {
             table.row(
                     row.settings().preset().name(),
                     report.describeOutcome(row),
-                    outcome.distinct(),
+                    outcome.distinctStates(),
                     outcome.transitions(),
                     row.depth(),
                     row.settings().preset().features().isEmpty() ? "-" : row.statesWithFeaturesTogether(),
                     row.stuckStates(),
-                    ExploreReport.perSecond(outcome.distinct(), row),
+                    ExploreReport.perSecond(outcome.distinctStates(), row),
                     ExploreReport.perSecond(outcome.transitions(), row),
-                    row.peakBytes() / Math.max(1, outcome.distinct()),
+                    row.peakBytes() / Math.max(1, outcome.distinctStates()),
                     formatCollisionOdds(outcome.collisionOdds()));
         }
         return table.lines(Colours.PLAIN);

@@ -11,7 +11,7 @@ import java.util.Map;
  * @param filesReplayed the number of files that were replayed
  * @param filesAsExpected the number of those that gave the expected result
  * @param unexpectedResults a line for each of the others
- * @param isReproducedByBugId for each seeded bug, whether a file has reproduced it
+ * @param caughtByBugId for each seeded bug, whether a file has reproduced it
  * @param ranOnChosenDesign true if the steps ran on the design under test, which must pass them; false if each file ran
  *     on its own seeded bug, which must fail
  * @param skippedByReason the number of skipped files, by reason
@@ -20,7 +20,7 @@ public record ReplaySummary(
         int filesReplayed,
         int filesAsExpected,
         List<String> unexpectedResults,
-        Map<String, Boolean> isReproducedByBugId,
+        Map<String, Boolean> caughtByBugId,
         boolean ranOnChosenDesign,
         Map<String, Integer> skippedByReason) {
 
@@ -35,13 +35,13 @@ public record ReplaySummary(
 
     /** The number of seeded bugs reproduced. */
     public long reproducedBugCount() {
-        return isReproducedByBugId.values().stream().filter(caught -> caught).count();
+        return caughtByBugId.values().stream().filter(caught -> caught).count();
     }
 
     /** The bugs that no counterexample shows. */
     public List<String> bugsNotReproduced() {
         List<String> uncaught = new ArrayList<>();
-        isReproducedByBugId.forEach((id, caught) -> {
+        caughtByBugId.forEach((id, caught) -> {
             if (!caught) {
                 uncaught.add(id);
             }

@@ -30,11 +30,11 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param differsFromReference whether the design has used a choice, and returned another result than the specification
+ * @param designChoseOtherResult whether the design has used a choice, and returned another result than the specification
  * @param lostDirtyBit whether the implementation lacks a dirty bit that the other CPU's store has set in {@code
  *     outcome}. The step then fails
  */
-record AllowedOutcome(Outcome outcome, boolean differsFromReference, boolean lostDirtyBit) {
+record AllowedOutcome(Outcome outcome, boolean designChoseOtherResult, boolean lostDirtyBit) {
     /** An outcome that involves neither a choice of the design nor a lost dirty bit. */
     static AllowedOutcome exactly(Outcome outcome) {
         return new AllowedOutcome(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);

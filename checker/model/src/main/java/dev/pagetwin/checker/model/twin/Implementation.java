@@ -269,7 +269,7 @@ public final class Implementation {
     }
 
     /** Whether the PTE has {@code PTE_CONT}. */
-    public boolean isFolded(MmId mm, Va va) {
+    public boolean hasPteCont(MmId mm, Va va) {
         return rawPtes.isFolded(mm, va);
     }
 

@@ -38,7 +38,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             AllowedOutcome allowed = AllowedOutcome.pickFor(op, before, implResult, impl, compare);
             if (hasCorrectResultAndEvents(before, implResult, allowed)
                     && endsInCorrectState(new TakenStep(before, op, allowed.outcome()))) {
-                return passed(implResult, allowed.machine(), allowed.differsFromReference());
+                return passed(implResult, allowed.machine(), allowed.designChoseOtherResult());
             }
             return checker.judgeFinishedStep(op, before, implResult, number);
         } catch (Throwable e) {
@@ -69,7 +69,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             if (isDifferenceForbidden || !newMappingsHaveCorrectTags(withActualTags)) {
                 return checker.judgeFinishedStep(op, before, implResult, number);
             }
-            boolean resultDiffers = allowed.differsFromReference();
+            boolean resultDiffers = allowed.designChoseOtherResult();
             return passed(implResult, withActualTags, /* differsFromReference= */ resultDiffers || tagsDiffer);
         } catch (Throwable e) {
             return checker.judgeCrash(op.apply(before), e, number);

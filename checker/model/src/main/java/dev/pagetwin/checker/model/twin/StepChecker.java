@@ -176,7 +176,7 @@ public final class StepChecker {
     private JudgedStep pass(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         impl.kernel().checkRep();
         // The reference, pagetwin's own design, always has the specification's result and state.
-        boolean resultDiffers = allowed.differsFromReference();
+        boolean resultDiffers = allowed.designChoseOtherResult();
         boolean differsFromReference = resultDiffers || !implAfter.machine().equals(allowed.machine());
         // The next step starts from the observed state, with the extra dirty bits that contpte may have caused.
         return JudgedStep.passed(implResult, impl.withSpreadDirtyBits(implAfter.machine()), differsFromReference);

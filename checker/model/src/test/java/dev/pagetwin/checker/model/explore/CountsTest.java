@@ -45,7 +45,7 @@ class CountsTest {
         SearchResult outcome = explored.outcome();
         assertThat(outcome.status()).isEqualTo(SearchResult.Status.EXHAUSTED);
         assertThat(explored.failingSteps()).isNull();
-        assertThat(List.of(outcome.distinct(), outcome.transitions(), (long) explored.depth()))
+        assertThat(List.of(outcome.distinctStates(), outcome.transitions(), (long) explored.depth()))
                 .as("states, transitions, depth")
                 .containsExactly(states, transitions, (long) depth);
         assertThat(explored.provesProgress()).as("progress").isTrue();
@@ -210,7 +210,7 @@ class CountsTest {
                     /* symmetry= */ true,
                     Options.defaults().withWorkers(workers));
             check(other, 23750, 252294, 30);
-            assertThat(other.outcome().levels()).isEqualTo(single.outcome().levels());
+            assertThat(other.outcome().newStatesByDepth()).isEqualTo(single.outcome().newStatesByDepth());
             assertThat(other.coverageCounts()).isEqualTo(single.coverageCounts());
             assertThat(other.countsByOperation()).isEqualTo(single.countsByOperation());
         }
@@ -226,7 +226,7 @@ class CountsTest {
         assertThat(cut.depth()).isEqualTo(5);
         assertThat(cut.isExhausted()).isFalse();
         assertThat(cut.statesAtDepthLimit())
-                .isEqualTo(cut.outcome().levels().get(5))
+                .isEqualTo(cut.outcome().newStatesByDepth().get(5))
                 .isPositive();
     }
 

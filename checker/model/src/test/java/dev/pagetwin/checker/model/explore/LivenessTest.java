@@ -94,7 +94,7 @@ class LivenessTest {
             assertThat(result.provesProgress()).isTrue();
             assertThat(result.statesCheckedFor(Liveness.CALLS_FINISH))
                     .isPositive()
-                    .isEqualTo(result.outcome().distinct() - result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL));
+                    .isEqualTo(result.outcome().distinctStates() - result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL));
             assertThat(result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL)).isPositive();
         }
     }
@@ -206,7 +206,7 @@ class LivenessTest {
         ExplorationResult full = explore(question.withCompare(Compare.PROGRESS));
         assertThat(full.provesProgress()).isTrue();
         assertThat(full.statesWithProgressSearch())
-                .isEqualTo(full.outcome().distinct())
+                .isEqualTo(full.outcome().distinctStates())
                 .isGreaterThan(explore(question).statesWithProgressSearch());
     }
 }

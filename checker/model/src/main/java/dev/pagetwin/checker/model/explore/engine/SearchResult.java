@@ -10,9 +10,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * were finished. A <em>transition</em> is a step from a state to a successor, and its <em>action</em> is the operation
  * that it runs.
  *
- * @param distinct the number of distinct states found, including the successors of the last finished level
+ * @param distinctStates the number of distinct states found, including the successors of the last finished level
  * @param transitions the number of transitions taken
- * @param levels the number of new states at each depth
+ * @param newStatesByDepth the number of new states at each depth
  * @param actions how often each action was used
  * @param counters the model's own statistics, in the order of their names in {@link Model#counters()}
  * @param violation the first violation, or null
@@ -22,9 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record SearchResult(
         Status status,
-        long distinct,
+        long distinctStates,
         long transitions,
-        List<Long> levels,
+        List<Long> newStatesByDepth,
         List<Coverage> actions,
         List<Long> counters,
         @Nullable Violation violation,

@@ -78,7 +78,7 @@ final class WeightedStepDraw {
         for (int i = 0; i < weights.length; i++) {
             OpKind kind = operations.get(i).kind();
             boolean isDropped = dropsSingleOperations && random.oneIn(8);
-            if (!isDropped && !paths.isOff(kind.path())) {
+            if (!isDropped && !paths.isOff(kind.codePath())) {
                 weights[i] = favoursRaces ? Weights.weightFavouringRaces(kind) : Weights.defaultWeight(kind);
             }
         }

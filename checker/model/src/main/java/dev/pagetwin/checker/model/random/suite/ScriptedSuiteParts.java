@@ -50,7 +50,7 @@ final class ScriptedSuiteParts {
 
     /** SPARC's ADI restores tags PTE by PTE, so it may differ from the reference after a large folio is swapped in. */
     private static void bulkMixWithoutLargeSwapIn(LiveRun run, RandomNumbers random) {
-        Predicate<Op> isLargeSwapIn = op -> Ops.kindOf(op).path().equals("large-swap-in");
+        Predicate<Op> isLargeSwapIn = op -> Ops.kindOf(op).codePath().equals("large-swap-in");
         BulkMix.run(run.restrictedTo(isLargeSwapIn.negate()), random);
     }
 

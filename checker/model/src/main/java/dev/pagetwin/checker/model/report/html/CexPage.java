@@ -191,12 +191,12 @@ public final class CexPage {
      * The link to a counterexample's page, for the report of the command that found the counterexample. Both pages are
      * in the same directory.
      */
-    public static RunPage.Found link(Counterexample cex) {
+    public static RunPage.CexLink link(Counterexample cex) {
         Divergence divergence = cex.divergence();
         // Name the broken rules. If the failure breaks no rule, name the kind of failure.
         String breaks =
                 divergence.broken().isEmpty() ? divergence.failure().verdict() : String.join(", ", divergence.broken());
-        return new RunPage.Found(
+        return new RunPage.CexLink(
                 cex.id() + ".html", cex.id(), cex.title(), cex.steps().size(), breaks);
     }
 }

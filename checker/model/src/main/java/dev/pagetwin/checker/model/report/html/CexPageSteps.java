@@ -173,7 +173,7 @@ final class CexPageSteps {
 
     /** The part of the operation's name before the dot, such as "reclaim" in "reclaim.add-to-swap". */
     private static String callName(Op op) {
-        return Ops.kindOf(op).path();
+        return Ops.kindOf(op).codePath();
     }
 
     private static Map<String, Object> valuesOf(ListedStep step, int number) {

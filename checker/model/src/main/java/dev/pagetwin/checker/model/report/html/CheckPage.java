@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.CexLink;
 import dev.pagetwin.checker.common.report.RunPage.Section;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
@@ -30,7 +30,7 @@ public final class CheckPage {
      *
      * @param throughput the speed of the search over time
      */
-    public static RunPage of(CheckReport report, List<Found> cexLinks, Throughput throughput) {
+    public static RunPage of(CheckReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         Map<String, Long> timesTestedByProperty = report.coverage().preconditions();
         sections.add(SharedSections.propertiesSection(timesTestedByProperty));
@@ -82,8 +82,8 @@ public final class CheckPage {
             List<Plots.Cell> row = new ArrayList<>();
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
                 RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
-                long count = races.taken(activity, operation);
-                String whyImpossible = ImpossibleRaces.reasonAgainst(race);
+                long count = races.timesOccurred(activity, operation);
+                String whyImpossible = ImpossibleRaces.whyImpossible(race);
                 if (count > 0) {
                     row.add(Plots.Cell.hit(race + ": " + Plots.withCommas(count) + " times"));
                 } else if (whyImpossible != null) {
@@ -125,7 +125,7 @@ public final class CheckPage {
     private static Section seededBugsSection(CheckReport report) {
         List<List<String>> rows = new ArrayList<>();
         report.replayed()
-                .isReproducedByBugId()
+                .caughtByBugId()
                 .forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
         int filesAsExpected = report.replayed().filesAsExpected();
         String note = filesAsExpected + " of " + report.replayed().filesReplayed()

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.CexLink;
 import dev.pagetwin.checker.common.report.RunPage.Section;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.report.ExploreReport;
@@ -23,7 +23,7 @@ public final class ExplorePage {
     private ExplorePage() {}
 
     /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
-    public static RunPage of(ExploreReport report, List<Found> cexLinks, Throughput throughput) {
+    public static RunPage of(ExploreReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(statesSection(report));
         sections.add(depthsSection(report));
@@ -45,7 +45,7 @@ public final class ExplorePage {
         List<List<String>> rows = new ArrayList<>();
         for (ExplorationResult search : report.searches()) {
             String name = presetName(search);
-            long distinctStates = search.outcome().distinct();
+            long distinctStates = search.outcome().distinctStates();
             states.put(name, distinctStates);
             rows.add(List.of(
                     name,
@@ -68,7 +68,7 @@ public final class ExplorePage {
         Map<String, List<Point>> curves = new LinkedHashMap<>();
         for (ExplorationResult search : report.searches()) {
             List<Point> points = new ArrayList<>();
-            List<Long> newStatesByDepth = search.outcome().levels();
+            List<Long> newStatesByDepth = search.outcome().newStatesByDepth();
             for (int depth = 0; depth < newStatesByDepth.size(); depth++) {
                 points.add(new Point(depth, newStatesByDepth.get(depth)));
             }

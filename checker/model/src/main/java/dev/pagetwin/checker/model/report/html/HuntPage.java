@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.CexLink;
 import dev.pagetwin.checker.common.report.RunPage.Section;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -26,7 +26,7 @@ public final class HuntPage {
     private HuntPage() {}
 
     /** Builds the report, with links to the pages of the counterexamples. Sections that depend on timing come last. */
-    public static RunPage of(HuntReport report, List<Found> cexLinks, Throughput throughput) {
+    public static RunPage of(HuntReport report, List<CexLink> cexLinks, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(lengthsSection(report));
         sections.add(stepsToDetectSection(report));

@@ -34,7 +34,7 @@ public final class Svg {
             out = FACTORY.createXMLStreamWriter(xml);
             out.writeStartElement("svg");
             out.writeDefaultNamespace("http://www.w3.org/2000/svg");
-            attributes("class", "plot", "role", "img", "aria-label", Text.visible(label));
+            attributes("class", "plot", "role", "img", "aria-label", Text.escapeInvisible(label));
             attributes("viewBox", "0 0 " + number(width) + " " + number(height));
             attributes("width", number(width), "height", number(height));
         } catch (XMLStreamException e) {
@@ -93,7 +93,7 @@ public final class Svg {
         try {
             out.writeStartElement("text");
             attributes("class", cssClass, "x", number(x), "y", number(y), "text-anchor", anchor);
-            out.writeCharacters(Text.visible(content));
+            out.writeCharacters(Text.escapeInvisible(content));
             out.writeEndElement();
             return this;
         } catch (XMLStreamException e) {
@@ -109,7 +109,7 @@ public final class Svg {
             attributes(namesAndValues);
             if (!tooltip.isEmpty()) {
                 out.writeStartElement("title");
-                out.writeCharacters(Text.visible(tooltip));
+                out.writeCharacters(Text.escapeInvisible(tooltip));
                 out.writeEndElement();
             }
             out.writeEndElement();

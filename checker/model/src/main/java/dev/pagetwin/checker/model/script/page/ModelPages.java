@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.script.page;
 
-import dev.pagetwin.checker.model.script.page.AbstractPage.Backing;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Entry;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary.Backing;
+import dev.pagetwin.checker.model.script.page.PageSummary.Entry;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
@@ -14,7 +14,7 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one virtual page in the specification's state ({@link Machine}) as an {@link AbstractPage}: the kind of its
+ * Describes one virtual page in the specification's state ({@link Machine}) as an {@link PageSummary}: the kind of its
  * PTE and folio, with their flags and counts. The description is printed when a user runs hand-written steps, or is
  * compared with the same page in a running kernel.
  */
@@ -22,9 +22,9 @@ public final class ModelPages {
     private ModelPages() {}
 
     /** The state of the page at {@code va} in process {@code mm}. If that process does not exist, the page is empty. */
-    public static AbstractPage pageAt(Machine m, MmId mm, Va va) {
+    public static PageSummary pageAt(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
-            return AbstractPage.EMPTY;
+            return PageSummary.EMPTY;
         }
         Pte pte = m.mm(mm).ptes().get(va);
         boolean isPmdMapped = m.mm(mm).pmdStartOf(va) != null;
@@ -32,12 +32,12 @@ public final class ModelPages {
             return ofPresentPte(m, present).with(Flag.PMD, isPmdMapped);
         }
         if (pte instanceof Pte.Zero zero) {
-            return AbstractPage.of(Entry.of(zero.prot()), Backing.ZERO_PAGE)
+            return PageSummary.of(Entry.of(zero.prot()), Backing.ZERO_PAGE)
                     .with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
         }
         if (pte instanceof Pte.Swap swap) {
             boolean isInSwapCache = m.cachedAt(swap.slot()) != null;
-            AbstractPage swapped = AbstractPage.absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
+            PageSummary swapped = PageSummary.absent(Entry.SWAP_ENTRY, /* resident= */ isInSwapCache)
                     .with(Flag.EXCLUSIVE, swap.exclusive());
             return withSlotState(swapped, m, swap.slot());
         }
@@ -45,21 +45,21 @@ public final class ModelPages {
             // Only an anonymous page can be exclusive. An address is anonymous if it has no offset in the shmem file.
             boolean isAnonymous = m.offset(mm, va) == null;
             boolean exclusive = migration.exclusive() && isAnonymous;
-            return AbstractPage.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
+            return PageSummary.absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
                     .with(Flag.EXCLUSIVE, exclusive)
                     .with(Flag.PMD, isPmdMapped);
         }
         // There is no PTE. If the address maps shmem, it has a file offset, and its page may still be in memory.
         Offset offset = m.offset(mm, va);
-        return AbstractPage.absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
+        return PageSummary.absent(Entry.NO_PTE, /* resident= */ offset != null && isResident(m, offset));
     }
 
-    private static AbstractPage ofPresentPte(Machine m, Pte.Present pte) {
+    private static PageSummary ofPresentPte(Machine m, Pte.Present pte) {
         Pfn page = pte.page();
         Folio folio = m.folio(page);
         Backing backingIfAnonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
         Backing backing = m.file().holds(page) ? Backing.SHMEM : backingIfAnonymous;
-        AbstractPage mapped = AbstractPage.of(Entry.of(pte.prot()), backing)
+        PageSummary mapped = PageSummary.of(Entry.of(pte.prot()), backing)
                 .with(Flag.TAGGED_PTE, pte.exposesTags())
                 .with(Flag.LARGE, folio.large())
                 .with(Flag.EXCLUSIVE, m.page(page).exclusive())
@@ -78,7 +78,7 @@ public final class ModelPages {
     /**
      * Adds to a page the swap count of its slot, and whether tags are saved for that slot. A null slot adds nothing.
      */
-    private static AbstractPage withSlotState(AbstractPage page, Machine m, @Nullable SlotId slot) {
+    private static PageSummary withSlotState(PageSummary page, Machine m, @Nullable SlotId slot) {
         if (slot == null) {
             return page;
         }

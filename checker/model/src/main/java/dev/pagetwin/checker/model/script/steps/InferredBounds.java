@@ -87,7 +87,7 @@ final class InferredBounds {
 
     /** Makes room for what an operation needs whatever its arguments are. */
     private void makeRoomForOperation(OpKind operation) {
-        if (LARGE_FOLIO_PATHS.contains(operation.path())) {
+        if (LARGE_FOLIO_PATHS.contains(operation.codePath())) {
             raiseTo(MachineSize.ORDER, 1);
         }
         if (operation.type() == TagRange.class) {

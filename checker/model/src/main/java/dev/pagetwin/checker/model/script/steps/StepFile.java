@@ -145,7 +145,7 @@ public final class StepFile {
      * @throws NotApplicable if the file's profile line asks for an option that the design does not support
      */
     public LiveRun boot(Design design, Compare compare) throws NotApplicable {
-        List<String> unsupported = settings.missingFrom(bounds(design).profile());
+        List<String> unsupported = settings.optionsThatDifferIn(bounds(design).profile());
         if (!unsupported.isEmpty()) {
             throw new NotApplicable("the design does not support " + String.join(" ", unsupported));
         }

@@ -173,7 +173,7 @@ final class StepSettings {
     }
 
     /** The options on the file's profile line that have another value in {@code actual}, each as {@code key=value}. */
-    List<String> missingFrom(Profile actual) {
+    List<String> optionsThatDifferIn(Profile actual) {
         Map<String, String> values = optionsOf(actual);
         // formatProfile omits the default CPU, but the file may name it.
         values.put("cpu", actual.cpu().text());

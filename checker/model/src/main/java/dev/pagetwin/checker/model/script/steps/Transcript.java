@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import dev.pagetwin.checker.model.script.page.ModelPages;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -31,7 +31,7 @@ public final class Transcript {
     private static final int MAX_PAGES_TO_PRINT_PER_STEP = 256;
 
     /** The description of an address that has no PTE and no page. Every address starts like this. */
-    private static final String EMPTY = AbstractPage.EMPTY.toString();
+    private static final String EMPTY = PageSummary.EMPTY.toString();
 
     private final StringBuilder text = new StringBuilder();
 
@@ -106,10 +106,10 @@ public final class Transcript {
         Machine machine = twin.machine();
         List<String> descriptions = new ArrayList<>();
         for (Va va : machine.bounds().vaIds()) {
-            AbstractPage page = ModelPages.pageAt(machine, mm, va);
+            PageSummary page = ModelPages.pageAt(machine, mm, va);
             // The specification does not model PTE_CONT, so ask the implementation.
-            boolean hasPteCont = twin.implementation().isFolded(mm, va);
-            descriptions.add(page.with(AbstractPage.Flag.CONT, hasPteCont).toString());
+            boolean hasPteCont = twin.implementation().hasPteCont(mm, va);
+            descriptions.add(page.with(PageSummary.Flag.CONT, hasPteCont).toString());
         }
         return descriptions;
     }

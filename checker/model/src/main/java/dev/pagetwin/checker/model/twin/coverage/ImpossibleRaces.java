@@ -27,7 +27,7 @@ public final class ImpossibleRaces {
                     "these are steps of swapoff, which first drains and disables the swap slot cache"));
 
     /** Why the race is impossible, or null if no rule excludes it. */
-    public static @Nullable String reasonAgainst(RaceCoverage.Race race) {
+    public static @Nullable String whyImpossible(RaceCoverage.Race race) {
         for (Rule rule : RULES) {
             if (rule.inFlight().equals(race.inFlight().name())
                     && rule.kinds().contains(race.kind().name())) {

@@ -56,7 +56,7 @@ public final class RaceCoverage implements Serializable {
     }
 
     /** How often a race occurred. The arguments are indices into {@link InFlight#ALL} and {@link Ops#KINDS}. */
-    public long taken(int inFlight, int kind) {
+    public long timesOccurred(int inFlight, int kind) {
         return counts[inFlight][kind];
     }
 
@@ -83,7 +83,7 @@ public final class RaceCoverage implements Serializable {
     }
 
     private static boolean isKnownImpossible(Race race) {
-        return ImpossibleRaces.reasonAgainst(race) != null;
+        return ImpossibleRaces.whyImpossible(race) != null;
     }
 
     /** The number of distinct races that occurred. */

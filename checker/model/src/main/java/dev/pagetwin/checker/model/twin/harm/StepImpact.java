@@ -100,7 +100,7 @@ record StepImpact(Machine state, @Nullable Harm harm) {
         }
         OpKind kind = Ops.kindOf(op);
         boolean isReadOrKernelWork = kind.actor() == Actor.OBSERVATION || kind.actor() == Actor.KERNEL;
-        String callName = kind.path();
+        String callName = kind.codePath();
         return isReadOrKernelWork || CALLS_THAT_STORE_NOTHING.contains(callName);
     }
 

@@ -96,11 +96,11 @@ sealed interface CallKey {
         if (op instanceof Readahead read) {
             return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
         }
-        return Ops.kindOf(op).path().equals("swapoff") || op instanceof Unuse || op instanceof Shmem.Unuse;
+        return Ops.kindOf(op).codePath().equals("swapoff") || op instanceof Unuse || op instanceof Shmem.Unuse;
     }
 
     private static boolean worksOnLockedFolio(OpKind kind) {
-        return OnFolio.PATHS.contains(kind.path()) || OnFolio.OTHER_OPERATIONS.contains(kind.type());
+        return OnFolio.PATHS.contains(kind.codePath()) || OnFolio.OTHER_OPERATIONS.contains(kind.type());
     }
 
     /** The key of the folio that a step works on, or null if there is no such folio. */

@@ -25,9 +25,9 @@ class SearchTest {
         Dials dials = new Dials(4, 9, form);
         SearchResult found = run(dials, 2);
         assertThat(found.status()).isEqualTo(SearchResult.Status.EXHAUSTED);
-        assertThat(found.distinct()).isEqualTo(dials.states());
+        assertThat(found.distinctStates()).isEqualTo(dials.states());
         assertThat(found.transitions()).isEqualTo(4 * dials.states());
-        assertThat(found.levels()).hasSize(dials.levels());
+        assertThat(found.newStatesByDepth()).hasSize(dials.levels());
         assertThat(found.counters()).containsExactly(4 * dials.states() / 9);
         SearchResult.Coverage first = found.actions().get(0);
         SearchResult.Coverage others = found.actions().get(1);
@@ -58,7 +58,7 @@ class SearchTest {
         for (int workers : new int[] {1, 2, 3, 5}) {
             SearchResult found = run(new Dials(4, 6, Dials.Form.FIXED, bad, Dials.NEVER), workers);
             assertThat(found.status()).isEqualTo(SearchResult.Status.VIOLATED);
-            assertThat(found.levels()).hasSize(depth + 1);
+            assertThat(found.newStatesByDepth()).hasSize(depth + 1);
             ShortestTrace trace = found.violation().trace();
             assertThat(trace.length()).isEqualTo(depth);
             long[] last =
@@ -101,8 +101,8 @@ class SearchTest {
             level = next;
         }
         SearchResult found = run(tangle, 2);
-        assertThat(found.distinct()).isEqualTo(seen.size());
-        assertThat(found.levels()).isEqualTo(levels);
+        assertThat(found.distinctStates()).isEqualTo(seen.size());
+        assertThat(found.newStatesByDepth()).isEqualTo(levels);
         assertThat(found.transitions()).isEqualTo(transitions);
     }
 
@@ -127,7 +127,7 @@ class SearchTest {
         SearchResult stopped = new Search(model, OPTIONS.withStop(() -> left.getAndDecrement() <= 0)).run();
         assertThat(stopped.status()).isEqualTo(SearchResult.Status.INCOMPLETE);
         assertThat(stopped.reason()).isEqualTo("interrupted");
-        assertThat(run(model, 1).levels()).startsWith(stopped.levels().toArray(Long[]::new));
+        assertThat(run(model, 1).newStatesByDepth()).startsWith(stopped.newStatesByDepth().toArray(Long[]::new));
     }
 
     @Test

@@ -77,7 +77,7 @@ public final class Pages {
     /** The HTML report of a search that found three bugs and missed one. */
     public static RunPage hunt() throws Exception {
         List<HuntReport.Row> rows = new ArrayList<>();
-        List<RunPage.Found> found = new ArrayList<>();
+        List<RunPage.CexLink> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
             Counterexample cex = of(id);
             rows.add(new HuntReport.Row(

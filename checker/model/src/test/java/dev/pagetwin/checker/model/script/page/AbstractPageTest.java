@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class AbstractPageTest {
     private static final Scenario OWNER = Scenario.boot().tagged(A, V0, P0);
 
-    private static AbstractPage page(Scenario scenario) {
+    private static PageSummary page(Scenario scenario) {
         return ModelPages.pageAt(scenario.machine(), A, V0);
     }
 
@@ -35,8 +35,8 @@ class AbstractPageTest {
         assertThat(page(OWNER.migrateUnmap(A, V0))).hasToString("migration-entry resident exclusive");
         assertThat(page(OWNER.fork(A, B).protect(A, V0, Prot.NONE, true)))
                 .hasToString("prot-none anon PG_mte_tagged mapcount=2");
-        assertThat(page(Scenario.boot())).isEqualTo(AbstractPage.EMPTY);
-        assertThat(ModelPages.pageAt(OWNER.machine(), B, V0)).isEqualTo(AbstractPage.EMPTY);
+        assertThat(page(Scenario.boot())).isEqualTo(PageSummary.EMPTY);
+        assertThat(ModelPages.pageAt(OWNER.machine(), B, V0)).isEqualTo(PageSummary.EMPTY);
     }
 
     @Test

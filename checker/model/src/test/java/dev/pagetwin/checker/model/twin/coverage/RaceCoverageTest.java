@@ -41,7 +41,7 @@ class RaceCoverageTest {
         RaceCoverage empty = new RaceCoverage();
         assertThat(empty.reached()).isZero();
         assertThat(empty.reachedThoughImpossible()).isEmpty();
-        assertThat(empty.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.reasonAgainst(race) == null);
+        assertThat(empty.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.whyImpossible(race) == null);
     }
 
     @Test
@@ -65,7 +65,7 @@ class RaceCoverageTest {
     void reportsImpossibleRacesThatOccur() {
         RaceCoverage races = new RaceCoverage();
         RaceCoverage.Race wrong = new RaceCoverage.Race(inFlight("swapoff"), kind("flush-slot"));
-        assertThat(ImpossibleRaces.reasonAgainst(wrong)).isNotNull();
+        assertThat(ImpossibleRaces.whyImpossible(wrong)).isNotNull();
         races.count(inSwapoff(), kind("flush-slot"));
         assertThat(races.reachedThoughImpossible()).isEqualTo(List.of(wrong));
     }
@@ -79,7 +79,7 @@ class RaceCoverageTest {
         other.count(inSwapoff(), kind("load"));
         first.add(other);
         int swapoff = InFlight.ALL.indexOf(inFlight("swapoff"));
-        assertThat(first.taken(swapoff, Ops.KINDS.indexOf(kind("unuse")))).isEqualTo(2);
+        assertThat(first.timesOccurred(swapoff, Ops.KINDS.indexOf(kind("unuse")))).isEqualTo(2);
         assertThat(first.reached()).isEqualTo(2);
     }
 }

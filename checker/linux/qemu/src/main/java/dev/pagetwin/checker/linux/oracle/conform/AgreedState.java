@@ -4,8 +4,8 @@ import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import dev.pagetwin.spec.Machine;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ import java.util.Set;
 record AgreedState(
         List<Call> calls,
         Memory memory,
-        List<AbstractPage> pages,
+        List<PageSummary> pages,
         Set<WorkloadModel.State> modelStates,
         Set<Flag> ignoredFlags,
         Set<PlanLimit> limitsMet) {
@@ -43,7 +43,7 @@ record AgreedState(
      * @param holes for each offset of the one file that the calls can map, whether the file has a hole there
      * @param pins the number of pins on pages, as by {@code pin_user_pages()}, in all processes
      */
-    record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
+    record Identity(List<PageSummary> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
     /** The state before any call. */
     static AgreedState atBoot(WorkloadModel model) {
@@ -72,8 +72,8 @@ record AgreedState(
                 .toList();
         // Drop the dirty bits, which would multiply the number of distinct states. Only a lazyfree page (MADV_FREE)
         // keeps its dirty bits, because they decide whether reclaim discards it.
-        List<AbstractPage> pagesWithoutDirtyBits = pages.stream()
-                .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY_BITS))
+        List<PageSummary> pagesWithoutDirtyBits = pages.stream()
+                .map(page -> page.folio() == PageSummary.Backing.LAZYFREE ? page : page.without(DIRTY_BITS))
                 .toList();
         int pins = sample.mms().sum(mm -> mm.pins().size());
         return new Identity(pagesWithoutDirtyBits, vmas, holes, pins);

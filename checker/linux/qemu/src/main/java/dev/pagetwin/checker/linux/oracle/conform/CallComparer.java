@@ -8,8 +8,8 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -74,7 +74,7 @@ final class CallComparer {
         }
         KernelWorkload workload = model.workload();
         Program program = new Program(workload.start().setup(), before.calls()).followedBy(List.of(call));
-        List<AbstractPage> linuxPages = runOnLinux(workload, program, before.ignoredFlags());
+        List<PageSummary> linuxPages = runOnLinux(workload, program, before.ignoredFlags());
         if (linuxPages == null) {
             return null;
         }
@@ -87,14 +87,14 @@ final class CallComparer {
      * @param program the earlier calls, and then this one
      */
     private record FinishedCall(
-            Call call, Program program, Memory vmasAfter, List<AbstractPage> linuxPages, CallEnds modelEnds) {}
+            Call call, Program program, Memory vmasAfter, List<PageSummary> linuxPages, CallEnds modelEnds) {}
 
     /** Looks for Linux's pages among the model's end states, and records a mismatch if they are not there. */
     private @Nullable AgreedState comparePages(WorkloadModel model, AgreedState before, FinishedCall finished) {
         Program program = finished.program();
-        List<AbstractPage> linuxPages = finished.linuxPages();
+        List<PageSummary> linuxPages = finished.linuxPages();
         CallEnds ends = finished.modelEnds();
-        Map<List<AbstractPage>, Set<State>> endsByPages = groupByPages(model, ends.states(), before.ignoredFlags());
+        Map<List<PageSummary>, Set<State>> endsByPages = groupByPages(model, ends.states(), before.ignoredFlags());
         results.inLinux.add(before.pages(), finished.call(), linuxPages);
         endsByPages.keySet().forEach(modelPages -> results.inModel.add(before.pages(), finished.call(), modelPages));
 
@@ -119,7 +119,7 @@ final class CallComparer {
             PageMismatch mismatch, WorkloadModel model, AgreedState before, FinishedCall finished) {
         Set<Flag> ignoredFlags = new HashSet<>(before.ignoredFlags());
         ignoredFlags.addAll(mismatch.differingMinorFlags());
-        List<AbstractPage> linuxPages = comparable(finished.linuxPages(), ignoredFlags);
+        List<PageSummary> linuxPages = comparable(finished.linuxPages(), ignoredFlags);
         CallEnds ends = finished.modelEnds();
         Set<State> agreeing = groupByPages(model, ends.states(), ignoredFlags).get(linuxPages);
         if (agreeing == null) {
@@ -153,7 +153,7 @@ final class CallComparer {
      * Returns Linux's pages after a program. If the run itself fails, as by a crash or lost data, records a mismatch
      * and returns null.
      */
-    private @Nullable List<AbstractPage> runOnLinux(KernelWorkload workload, Program program, Set<Flag> ignoredFlags) {
+    private @Nullable List<PageSummary> runOnLinux(KernelWorkload workload, Program program, Set<Flag> ignoredFlags) {
         comparedCalls++;
         progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
         try {
@@ -164,14 +164,14 @@ final class CallComparer {
         }
     }
 
-    private static boolean differsBeyondDirtyBits(List<AbstractPage> first, List<AbstractPage> second) {
+    private static boolean differsBeyondDirtyBits(List<PageSummary> first, List<PageSummary> second) {
         return !comparable(first, AgreedState.DIRTY_BITS).equals(comparable(second, AgreedState.DIRTY_BITS));
     }
 
     /** Groups states of the model by their pages, without the ignored flags. */
-    private static Map<List<AbstractPage>, Set<State>> groupByPages(
+    private static Map<List<PageSummary>, Set<State>> groupByPages(
             WorkloadModel model, Set<State> states, Set<Flag> ignored) {
-        Map<List<AbstractPage>, Set<State>> byPages = new LinkedHashMap<>();
+        Map<List<PageSummary>, Set<State>> byPages = new LinkedHashMap<>();
         for (State state : states) {
             byPages.computeIfAbsent(comparable(model.pages(state), ignored), unused -> new LinkedHashSet<>())
                     .add(state);
@@ -183,10 +183,10 @@ final class CallComparer {
      * Returns pages in the form in which they are compared. That form lacks the ignored flags. It also lacks
      * {@code PG_dirty} of an anonymous folio outside the swap cache, since reclaim writes such a folio in any case.
      */
-    private static List<AbstractPage> comparable(List<AbstractPage> pages, Set<Flag> ignored) {
-        List<AbstractPage> comparable = new ArrayList<>();
-        for (AbstractPage page : pages) {
-            boolean alwaysWritten = page.folio() == AbstractPage.Backing.ANON && !page.has(Flag.SWAP_CACHE);
+    private static List<PageSummary> comparable(List<PageSummary> pages, Set<Flag> ignored) {
+        List<PageSummary> comparable = new ArrayList<>();
+        for (PageSummary page : pages) {
+            boolean alwaysWritten = page.folio() == PageSummary.Backing.ANON && !page.has(Flag.SWAP_CACHE);
             comparable.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(ignored));
         }
         return comparable;

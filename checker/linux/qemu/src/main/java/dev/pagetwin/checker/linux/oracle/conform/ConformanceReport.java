@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -106,7 +106,7 @@ public record ConformanceReport(ConformanceResults results, Map<ModelLimit, List
     public List<String> stateLines() {
         Map<String, String> labelByState = new TreeMap<>();
         results.inModel.states().forEach(state -> labelByState.put(state.toString(), "model  "));
-        for (AbstractPage state : results.inLinux.states()) {
+        for (PageSummary state : results.inLinux.states()) {
             labelByState.put(state.toString(), results.inModel.states().contains(state) ? "both   " : "Linux  ");
         }
         List<String> lines = new ArrayList<>();

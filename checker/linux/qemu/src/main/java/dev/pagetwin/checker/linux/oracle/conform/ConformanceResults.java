@@ -5,7 +5,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,16 +31,16 @@ import java.util.function.BinaryOperator;
  */
 public final class ConformanceResults {
     /** A page before and after a call that has changed it. */
-    record PageChange(AbstractPage before, CallType call, AbstractPage after) {}
+    record PageChange(PageSummary before, CallType call, PageSummary after) {}
 
     /** The page states and changes that one side, either Linux or the model, has shown. */
-    record Seen(Set<AbstractPage> states, Set<PageChange> changes) {
+    record Seen(Set<PageSummary> states, Set<PageChange> changes) {
         Seen() {
             this(new HashSet<>(), new HashSet<>());
         }
 
         /** Records one call. The two lists have the same pages in the same order. */
-        void add(List<AbstractPage> before, Call call, List<AbstractPage> after) {
+        void add(List<PageSummary> before, Call call, List<PageSummary> after) {
             states.addAll(after);
             for (int i = 0; i < after.size(); i++) {
                 if (!before.get(i).equals(after.get(i))) {

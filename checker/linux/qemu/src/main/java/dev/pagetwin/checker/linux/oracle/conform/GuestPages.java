@@ -4,16 +4,16 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Backing;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Entry;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Backing;
+import dev.pagetwin.checker.model.script.page.PageSummary.Entry;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import dev.pagetwin.spec.monitor.Descriptor;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the {@link AbstractPage} of a real kernel's page: a summary of its PTE, folio and swap slot, which can be
+ * Builds the {@link PageSummary} of a real kernel's page: a summary of its PTE, folio and swap slot, which can be
  * compared with the model's. When a test program observes a page, we get three sources, which the parameters here name:
  *
  * <ul>
@@ -43,7 +43,7 @@ public final class GuestPages {
      *
      * @param descriptors the PTEs of all pages that the program uses, indexed like {@code procfs.page()}
      */
-    static AbstractPage withDirtyBits(AbstractPage page, PageState procfs, long[] descriptors) {
+    static PageSummary withDirtyBits(PageSummary page, PageState procfs, long[] descriptors) {
         if (page.mapcount() == 0) {
             return page;
         }
@@ -68,8 +68,8 @@ public final class GuestPages {
      * @throws Unsupported if the plugin and procfs disagree, which means that the plugin has used wrong addresses or
      *     structure offsets for this kernel
      */
-    static AbstractPage findOrThrow(GuestState dump, PageState procfs, long descriptor) {
-        AbstractPage page = find(dump, procfs, descriptor, PAGE_SIZE);
+    static PageSummary findOrThrow(GuestState dump, PageState procfs, long descriptor) {
+        PageSummary page = find(dump, procfs, descriptor, PAGE_SIZE);
         if (page == null) {
             throw new Unsupported(
                     "the kernel's memory has no page like " + procfs + ", so its layout is not that of a stock kernel");
@@ -83,9 +83,9 @@ public final class GuestPages {
      *
      * @param descriptor the page's last-level descriptor
      */
-    public static AbstractPage fromProcfs(PageState procfs, long descriptor) {
+    public static PageSummary fromProcfs(PageState procfs, long descriptor) {
         if (descriptor == 0 || !procfs.has("present")) {
-            return AbstractPage.absent(descriptor == 0 ? Entry.NO_PTE : Entry.SWAP_ENTRY, procfs.has("resident"));
+            return PageSummary.absent(descriptor == 0 ? Entry.NO_PTE : Entry.SWAP_ENTRY, procfs.has("resident"));
         }
         if (procfs.has("zero")) {
             // A zero page that is part of a THP is the huge zero page, which a PMD maps.
@@ -107,8 +107,8 @@ public final class GuestPages {
      * @param descriptor the page's last-level descriptor
      * @param pageSize in bytes
      */
-    public static @Nullable AbstractPage find(GuestState dump, PageState procfs, long descriptor, int pageSize) {
-        AbstractPage page = fromProcfs(procfs, descriptor);
+    public static @Nullable PageSummary find(GuestState dump, PageState procfs, long descriptor, int pageSize) {
+        PageSummary page = fromProcfs(procfs, descriptor);
         if (descriptor == 0 || procfs.has("zero")) {
             return page;
         }
@@ -136,12 +136,12 @@ public final class GuestPages {
     }
 
     /** A present page, with the permissions and the MTE attribute of its descriptor. */
-    private static AbstractPage present(long descriptor, Backing folio) {
+    private static PageSummary present(long descriptor, Backing folio) {
         Descriptor bits = MmuTrace.decodeIfValid(descriptor, PAGE_SIZE);
         if (bits == null || !bits.user()) {
-            return AbstractPage.of(Entry.PROT_NONE, folio);
+            return PageSummary.of(Entry.PROT_NONE, folio);
         }
-        return AbstractPage.of(bits.writable() ? Entry.WRITABLE : Entry.READ_ONLY, folio)
+        return PageSummary.of(bits.writable() ? Entry.WRITABLE : Entry.READ_ONLY, folio)
                 .with(Flag.TAGGED_PTE, bits.tagged());
     }
 
@@ -149,10 +149,10 @@ public final class GuestPages {
      * Adds what the plugin has read of a page's frame. Returns null if the plugin has not read this frame, or if its
      * map count differs from procfs.
      */
-    private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState dump) {
+    private static @Nullable PageSummary withFrame(PageSummary page, long pfn, GuestState dump) {
         for (GuestState.Frame frame : dump.frames()) {
             if (frame.pfn() == pfn && frame.mapcount() == page.mapcount()) {
-                AbstractPage flagged = page.with(Flag.EXCLUSIVE, frame.is(GuestState.Flag.EXCLUSIVE))
+                PageSummary flagged = page.with(Flag.EXCLUSIVE, frame.is(GuestState.Flag.EXCLUSIVE))
                         .with(Flag.MTE_TAGGED, frame.is(GuestState.Flag.TAGGED));
                 return frame.slot() == GuestState.NO_SLOT
                         ? flagged
@@ -163,7 +163,7 @@ public final class GuestPages {
     }
 
     /** Adds the swap count and the saved tags of a slot. Returns null if the plugin has not read that slot. */
-    private static @Nullable AbstractPage withSlot(AbstractPage page, long slotId, GuestState dump) {
+    private static @Nullable PageSummary withSlot(PageSummary page, long slotId, GuestState dump) {
         for (GuestState.Slot slot : dump.slots()) {
             if (slot.entry() == slotId) {
                 return page.withSlot((int) slot.count(), slot.savedTags());

@@ -11,8 +11,8 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +60,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      * @throws Unsupported if the run ends early without a failure, or the plugin cannot read the state
      */
     @Override
-    public List<AbstractPage> pagesAfter(KernelWorkload workload, List<Call> calls) {
+    public List<PageSummary> pagesAfter(KernelWorkload workload, List<Call> calls) {
         // The search tries many last calls after the same earlier calls. So pause before the last call: the runner
         // keeps a snapshot there, and need not repeat the earlier calls next time.
         Program withoutLastCall = GuestCalls.program(workload, calls.subList(0, calls.size() - 1));
@@ -73,7 +73,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
             // A trace numbers calls from 1.
             int firstObservation = program.calls().size() + 1;
-            List<AbstractPage> pages = observedPages(workload, observing, trace, firstObservation);
+            List<PageSummary> pages = observedPages(workload, observing, trace, firstObservation);
             if (pages != null) {
                 return pages;
             }
@@ -89,9 +89,9 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      * Returns the workload's compared pages from the trace of a program that ends with {@code observe} calls. Returns
      * null if the plugin has read nothing, which happens while a thread such as khugepaged is runnable.
      */
-    private static @Nullable List<AbstractPage> observedPages(
+    private static @Nullable List<PageSummary> observedPages(
             KernelWorkload workload, Program observing, Trace trace, int firstObservation) {
-        Map<String, AbstractPage> pageByAddress = new HashMap<>();
+        Map<String, PageSummary> pageByAddress = new HashMap<>();
         for (int call = firstObservation; call <= observing.calls().size(); call++) {
             GuestState state = trace.states().get(call);
             long[] descriptors = trace.pageTables(call);
@@ -101,20 +101,20 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             List<PageState> samples = PageState.of(observing, trace, call);
             // Each call has observed the pages at both ends of its range.
             for (PageState endPage : List.of(samples.get(0), samples.get(samples.size() - 1))) {
-                AbstractPage page = abstractPage(workload, state, endPage, descriptors);
+                PageSummary page = abstractPage(workload, state, endPage, descriptors);
                 pageByAddress.put(addressInModel(workload, endPage), page);
             }
         }
         return workload.addresses().stream()
-                .map(address -> pageByAddress.getOrDefault(address, AbstractPage.EMPTY))
+                .map(address -> pageByAddress.getOrDefault(address, PageSummary.EMPTY))
                 .toList();
     }
 
     /** Combines what the plugin, procfs and the raw PTEs ({@code descriptors}) say about a page. */
-    private static AbstractPage abstractPage(
+    private static PageSummary abstractPage(
             KernelWorkload workload, GuestState state, PageState procfs, long[] descriptors) {
-        AbstractPage withoutDirtyBits = GuestPages.findOrThrow(state, procfs, descriptors[procfs.page()]);
-        AbstractPage page = GuestPages.withDirtyBits(withoutDirtyBits, procfs, descriptors);
+        PageSummary withoutDirtyBits = GuestPages.findOrThrow(state, procfs, descriptors[procfs.page()]);
+        PageSummary page = GuestPages.withDirtyBits(withoutDirtyBits, procfs, descriptors);
         // If a page of the model stands for several real pages, as with a THP, the model has no contpte blocks.
         boolean isContiguous = workload.realPagesPerModelPage() == 1 && procfs.has("cont");
         return page.with(Flag.CONT, isContiguous);

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.linux.oracle.conform;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * model allows several results for the last call, but Linux's pages match none of them.
  *
  * <p>Pages are compared as lists of <i>words</i>, such as {@code writable} or {@code swap-entry}; see
- * {@link AbstractPage#words}.
+ * {@link PageSummary#words}.
  *
  * @param program the calls; the difference shows after the last call
  * @param address the first page that differs, such as {@code A0} for page 0 of process A
@@ -29,9 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record PageMismatch(
         Program program,
         String address,
-        AbstractPage before,
-        AbstractPage linux,
-        @Nullable AbstractPage model,
+        PageSummary before,
+        PageSummary linux,
+        @Nullable PageSummary model,
         Set<PlanLimit> limitsMet)
         implements Mismatch {
     /**
@@ -51,17 +51,17 @@ record PageMismatch(
     static PageMismatch closest(
             Program program,
             List<String> addresses,
-            List<AbstractPage> before,
-            List<AbstractPage> linux,
-            Set<List<AbstractPage>> results,
+            List<PageSummary> before,
+            List<PageSummary> linux,
+            Set<List<PageSummary>> results,
             Set<PlanLimit> limitsMet) {
         if (results.isEmpty()) {
             return new PageMismatch(
                     program, addresses.get(0), before.get(0), linux.get(0), /* model= */ null, limitsMet);
         }
-        Comparator<List<AbstractPage>> byMajorWords =
+        Comparator<List<PageSummary>> byMajorWords =
                 Comparator.comparingInt(result -> distance(withoutMinorFlags(linux), withoutMinorFlags(result)));
-        List<AbstractPage> closest =
+        List<PageSummary> closest =
                 Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
         boolean onlyMinorFlagsDiffer = withoutMinorFlags(linux).equals(withoutMinorFlags(closest));
         // Report the minor flags only if nothing else differs.
@@ -80,7 +80,7 @@ record PageMismatch(
                 limitsMet);
     }
 
-    private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
+    private static List<PageSummary> withoutMinorFlags(List<PageSummary> pages) {
         return pages.stream().map(page -> page.without(MINOR_FLAGS)).toList();
     }
 
@@ -94,7 +94,7 @@ record PageMismatch(
     }
 
     /** The number of words that only one side has, over all pages. */
-    private static int distance(List<AbstractPage> linux, List<AbstractPage> model) {
+    private static int distance(List<PageSummary> linux, List<PageSummary> model) {
         int words = 0;
         for (int i = 0; i < linux.size(); i++) {
             words += onlyIn(linux.get(i), model.get(i)).size()
@@ -104,7 +104,7 @@ record PageMismatch(
     }
 
     /** The words that {@code page} has and {@code other} lacks. */
-    private static List<String> onlyIn(AbstractPage page, AbstractPage other) {
+    private static List<String> onlyIn(PageSummary page, PageSummary other) {
         List<String> words = new ArrayList<>(page.words());
         words.removeAll(other.words());
         return words;
@@ -118,7 +118,7 @@ record PageMismatch(
     @Override
     public String title() {
         Call call = program.calls().get(program.calls().size() - 1);
-        String subject = call.type().text() + " on " + AbstractPage.of(before.pte(), before.folio()) + ":";
+        String subject = call.type().text() + " on " + PageSummary.of(before.pte(), before.folio()) + ":";
         if (model == null) {
             return subject + " the model cannot finish the call";
         }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import java.util.List;
 
 /** A kernel that shows the state of its pages. */
@@ -14,7 +14,7 @@ public interface PageSource {
      * @throws KernelFailure if the calls fail a check
      * @throws Unsupported if the kernel's state cannot be read
      */
-    List<AbstractPage> pagesAfter(KernelWorkload workload, List<Call> calls);
+    List<PageSummary> pagesAfter(KernelWorkload workload, List<Call> calls);
 
     /** The kernel has failed one of pagetwin's checks. The message is the failure's title. */
     final class KernelFailure extends RuntimeException {

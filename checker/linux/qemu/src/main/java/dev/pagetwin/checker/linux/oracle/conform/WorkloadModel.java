@@ -8,8 +8,8 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.Projection;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import dev.pagetwin.checker.model.script.page.ModelPages;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.impl.Kernel;
@@ -138,17 +138,17 @@ final class WorkloadModel {
     }
 
     /** The pages that are compared with Linux, in the order of {@link KernelWorkload#addresses}. */
-    List<AbstractPage> pages(State state) {
+    List<PageSummary> pages(State state) {
         Machine machine = state.machine();
         restoreImplementation(state);
-        List<AbstractPage> pages = new ArrayList<>();
+        List<PageSummary> pages = new ArrayList<>();
         for (MmId mm : machine.bounds().mmIds()) {
             for (int page : comparedPages) {
                 Va va = Va.of(page);
                 // Null if the page is not mapped.
                 Pte.Present pte = machine.alive(mm) ? machine.mm(mm).present(va) : null;
                 pages.add(ModelPages.pageAt(machine, mm, va)
-                        .with(Flag.CONT, state.hasImplementation() && implementation.isFolded(mm, va))
+                        .with(Flag.CONT, state.hasImplementation() && implementation.hasPteCont(mm, va))
                         .with(Flag.DIRTY_PTE, pte != null && pte.dirty())
                         .with(
                                 Flag.DIRTY_FOLIO,

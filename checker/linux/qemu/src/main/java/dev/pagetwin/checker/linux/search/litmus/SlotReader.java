@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.oracle.conform.StockLayout;
 import dev.pagetwin.checker.litmus.RunOutcome;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +89,7 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
                 continue;
             }
             // Find the page in that kernel state. The descriptor is the raw value of the page's PTE.
-            AbstractPage found = GuestPages.find(
+            PageSummary found = GuestPages.find(
                     state, page.state(), page.descriptor(), runner.vm().pageSize());
             if (found != null && ProbeRuns.isUnchangedInRerun(pages.get(i), page)) {
                 storeValues(pages.get(i), found, runner.image());
@@ -97,11 +97,11 @@ record SlotReader(ProbeRuns runs, Function<ObservedPage, Map<String, String>> fa
         }
     }
 
-    private void storeValues(ObservedPage page, AbstractPage found, Vm.Image image) {
+    private void storeValues(ObservedPage page, PageSummary found, Vm.Image image) {
         Map<String, String> values = factsByPage.apply(page);
         values.put(RunOutcome.SWAP_COUNT, Integer.toString(found.swapCount()));
         if (image.reportsStatePart(Layout.Part.SAVED_TAGS)) {
-            values.put(RunOutcome.SAVED_TAGS, found.has(AbstractPage.Flag.SAVED_TAGS) ? RunOutcome.YES : RunOutcome.NO);
+            values.put(RunOutcome.SAVED_TAGS, found.has(PageSummary.Flag.SAVED_TAGS) ? RunOutcome.YES : RunOutcome.NO);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.List;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +42,7 @@ public record PageReading(Map<PageField, String> words, String frame, String slo
 
     /** Whether there is no PTE, folio or slot to show. */
     boolean isVacant() {
-        String noPte = AbstractPage.EMPTY.words().get(0);
+        String noPte = PageSummary.EMPTY.words().get(0);
         return words.values().stream().allMatch(word -> word.isEmpty() || word.equals(noPte));
     }
 }

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.linux.triage.timeline;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -20,7 +20,7 @@ final class PageWords {
     private final ProbedPage page;
 
     /** The same input, decoded into the terms of pagetwin's Java model, such as {@code Flag.EXCLUSIVE}. */
-    private final AbstractPage decoded;
+    private final PageSummary decoded;
 
     /** Whether the plugin can read the tags that this kernel has saved for a page in swap. */
     private final boolean canReadSavedTags;
@@ -89,7 +89,7 @@ final class PageWords {
 
     private void addPte() {
         // A migration entry, for example, has the format of a swap entry, but names no swap device.
-        boolean isNonSwapEntry = decoded.pte() == AbstractPage.Entry.SWAP_ENTRY && !page.isSwapEntry();
+        boolean isNonSwapEntry = decoded.pte() == PageSummary.Entry.SWAP_ENTRY && !page.isSwapEntry();
         description.set(PageField.ENTRY, isNonSwapEntry ? "non-swap-entry" : page.modelKindOfPte());
 
         boolean isPmdMapping = hasRawFlag("block"); // arm64's term
@@ -110,7 +110,7 @@ final class PageWords {
 
     private String kindOfFolio() {
         if (!hasRawFlag("present") || isZeroPage()) {
-            return decoded.folio() == AbstractPage.Backing.NO_FOLIO ? "" : page.modelKindOfFolio();
+            return decoded.folio() == PageSummary.Backing.NO_FOLIO ? "" : page.modelKindOfFolio();
         }
         GuestState.Frame pluginFrame = page.pluginFrame();
         boolean isMappedAfterFree = pluginFrame != null && pluginFrame.is(GuestState.Flag.FREE);
@@ -177,7 +177,7 @@ final class PageWords {
     }
 
     private boolean isZeroPage() {
-        return decoded.folio() == AbstractPage.Backing.ZERO_PAGE;
+        return decoded.folio() == PageSummary.Backing.ZERO_PAGE;
     }
 
     /** Whether the guest has reported a flag from pagemap, kpageflags or the hardware PTE. */

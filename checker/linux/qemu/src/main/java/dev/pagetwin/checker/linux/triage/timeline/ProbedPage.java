@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -29,7 +29,7 @@ record ProbedPage(
         PageState flags,
         long pfnOrSwapEntry,
         String folioOrder,
-        AbstractPage modelPage,
+        PageSummary modelPage,
         @Nullable GuestState pluginState) {
     /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
     private static final int SWAP_TYPE_BITS = 5;
@@ -57,11 +57,11 @@ record ProbedPage(
         PageState flags = PageState.of(program, trace, callNumber).get(0);
         long descriptor = descriptors[basePage];
         GuestState stateAtCall = trace.states().get(callNumber);
-        AbstractPage fromPlugin =
+        PageSummary fromPlugin =
                 stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
         String folioOrder = ObservedPage.of(program, trace, callNumber).get(0).mappedOrder();
         long pfnOrSwapEntry = PageReports.frameOrSwapEntry(trace, callNumber);
-        AbstractPage modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
+        PageSummary modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
         GuestState pluginState = fromPlugin == null ? null : stateAtCall;
         return new ProbedPage(flags, pfnOrSwapEntry, folioOrder, modelPage, pluginState);
     }

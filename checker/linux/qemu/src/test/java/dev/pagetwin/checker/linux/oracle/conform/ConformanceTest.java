@@ -21,10 +21,10 @@ import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.DiagramState;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Backing;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Entry;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
+import dev.pagetwin.checker.model.script.page.PageSummary;
+import dev.pagetwin.checker.model.script.page.PageSummary.Backing;
+import dev.pagetwin.checker.model.script.page.PageSummary.Entry;
+import dev.pagetwin.checker.model.script.page.PageSummary.Flag;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,23 +36,23 @@ import org.junit.jupiter.api.Test;
 
 /** The comparison, on a kernel that shows the given states of page A0, one after each call. */
 class ConformanceTest {
-    private static final AbstractPage WRITABLE = AbstractPage.of(Entry.WRITABLE, Backing.ANON)
+    private static final PageSummary WRITABLE = PageSummary.of(Entry.WRITABLE, Backing.ANON)
             .with(Flag.EXCLUSIVE, true)
             .with(Flag.TAGGED_PTE, true)
             .with(Flag.MTE_TAGGED, true)
             .with(Flag.DIRTY_PTE, true)
             .withMapcount(1);
-    private static final AbstractPage CLEAN = WRITABLE.with(Flag.DIRTY_PTE, false);
-    private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
+    private static final PageSummary CLEAN = WRITABLE.with(Flag.DIRTY_PTE, false);
+    private static final PageSummary SWAPPED = PageSummary.absent(Entry.SWAP_ENTRY, false)
             .with(Flag.EXCLUSIVE, true)
             .withSlot(1, true);
     private static final String NO_SAVED_TAGS = "madvise.pageout on writable anon: -saved-tags";
 
-    private static Conformance afterStore(LinuxRelease release, String calls, AbstractPage... shown) {
-        List<AbstractPage> states = new ArrayList<>(List.of(AbstractPage.EMPTY, WRITABLE));
+    private static Conformance afterStore(LinuxRelease release, String calls, PageSummary... shown) {
+        List<PageSummary> states = new ArrayList<>(List.of(PageSummary.EMPTY, WRITABLE));
         states.addAll(List.of(shown));
         PageSource linux = (workload, callsSoFar) ->
-                List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
+                List.of(states.get(callsSoFar.size() - 1), PageSummary.EMPTY, PageSummary.EMPTY, PageSummary.EMPTY);
         Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
         conformance.search(new KernelWorkload(
                 "test",
@@ -64,7 +64,7 @@ class ConformanceTest {
         return conformance;
     }
 
-    private static Conformance afterStore(String calls, AbstractPage... shown) {
+    private static Conformance afterStore(String calls, PageSummary... shown) {
         return afterStore(LinuxRelease.LINUX_6_12, calls, shown);
     }
 
@@ -123,8 +123,8 @@ class ConformanceTest {
         KernelWorkload start = new KernelWorkload(
                 "test", workload.start(), List.of(), 0, /* allowsEveryPolicy= */ false, /* recordsArrows= */ false);
         PageSource neverFolds = (unused, calls) -> {
-            AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
-            return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
+            PageSummary page = calls.size() == 1 ? PageSummary.EMPTY : WRITABLE.with(Flag.LARGE, true);
+            return List.of(page, page, PageSummary.EMPTY, PageSummary.EMPTY);
         };
         Conformance conformance = new Conformance(neverFolds, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         conformance.search(start);
@@ -158,7 +158,7 @@ class ConformanceTest {
             if (calls.size() > workload.start().calls().size()) {
                 followed.add(calls.get(0));
             }
-            return Collections.nCopies(workload.addresses().size(), AbstractPage.EMPTY);
+            return Collections.nCopies(workload.addresses().size(), PageSummary.EMPTY);
         };
         Conformance conformance = new Conformance(empty, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         // The first two calls change nothing, and the model lacks the third.
@@ -228,7 +228,7 @@ class ConformanceTest {
                 .noneMatch(calls -> calls.contains("soft-offline"));
     }
 
-    private static Map<Sighting, String> sightings(String calls, AbstractPage... shown) {
+    private static Map<Sighting, String> sightings(String calls, PageSummary... shown) {
         return afterStore(calls, shown).results().arrowsSeenOnLinux("6.12").programs();
     }
 

@@ -26,9 +26,9 @@ public class MteSwapTest {
 
     protected static void check(SearchResult found, long states, long transitions, int levels) {
         assertThat(found.status()).isEqualTo(SearchResult.Status.EXHAUSTED);
-        assertThat(found.distinct()).isEqualTo(states);
+        assertThat(found.distinctStates()).isEqualTo(states);
         assertThat(found.transitions()).isEqualTo(transitions);
-        assertThat(found.levels()).hasSize(levels);
+        assertThat(found.newStatesByDepth()).hasSize(levels);
         assertThat(found.actions()).allMatch(action -> action.taken() > 0);
     }
 

@@ -23,9 +23,9 @@ final class PeerMain {
         SearchResult found = new Search(model, options).run();
         StringBuilder line = new StringBuilder();
         line.append(model.name()).append(": ").append(found.status());
-        line.append(" states=").append(found.distinct());
+        line.append(" states=").append(found.distinctStates());
         line.append(" transitions=").append(found.transitions());
-        line.append(" levels=").append(found.levels().size());
+        line.append(" levels=").append(found.newStatesByDepth().size());
         SearchResult.Violation violation = found.violation();
         if (violation != null) {
             line.append(" broken=")

@@ -21,10 +21,10 @@ import java.util.Set;
  * @param mapcount how many PTEs of all processes map the same page; 0 if this PTE is not present, or maps the zero page
  * @param swapCount the number of swap entries of all processes for the page's slot; 0 if it has no slot
  */
-public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
+public record PageSummary(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
     /** An address with no PTE and no page. */
-    public static final AbstractPage EMPTY =
-            new AbstractPage(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
+    public static final PageSummary EMPTY =
+            new PageSummary(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
 
     /** What the page table holds. */
     public enum Entry {
@@ -89,37 +89,37 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
             this.text = text;
         }
 
-        /** The text that stands for this flag in {@link AbstractPage#words}. */
+        /** The text that stands for this flag in {@link PageSummary#words}. */
         public String text() {
             return text;
         }
     }
 
-    public AbstractPage {
+    public PageSummary {
         flags = Set.copyOf(flags);
     }
 
     /** A page without flags and counts. */
-    public static AbstractPage of(Entry pte, Backing folio) {
-        return new AbstractPage(pte, folio, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
+    public static PageSummary of(Entry pte, Backing folio) {
+        return new PageSummary(pte, folio, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
     }
 
     /** A page whose PTE is not present; {@code resident} says whether its content is in memory anyway. */
-    public static AbstractPage absent(Entry pte, boolean resident) {
+    public static PageSummary absent(Entry pte, boolean resident) {
         return of(pte, resident ? Backing.RESIDENT : Backing.NO_FOLIO);
     }
 
     /** A copy of this page with the state of its swap slot: the swap count, and whether tags are saved for the slot. */
-    public AbstractPage withSlot(int count, boolean savedTags) {
-        return new AbstractPage(pte, folio, flags, mapcount, count).with(Flag.SAVED_TAGS, savedTags);
+    public PageSummary withSlot(int count, boolean savedTags) {
+        return new PageSummary(pte, folio, flags, mapcount, count).with(Flag.SAVED_TAGS, savedTags);
     }
 
-    public AbstractPage withMapcount(int count) {
-        return new AbstractPage(pte, folio, flags, count, swapCount);
+    public PageSummary withMapcount(int count) {
+        return new PageSummary(pte, folio, flags, count, swapCount);
     }
 
     /** This page with a flag set or cleared. */
-    public AbstractPage with(Flag flag, boolean value) {
+    public PageSummary with(Flag flag, boolean value) {
         if (has(flag) == value) {
             return this;
         }
@@ -130,12 +130,12 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         } else {
             changed.remove(flag);
         }
-        return new AbstractPage(pte, folio, changed, mapcount, swapCount);
+        return new PageSummary(pte, folio, changed, mapcount, swapCount);
     }
 
     /** This page with some flags cleared. */
-    public AbstractPage without(Set<Flag> cleared) {
-        AbstractPage page = this;
+    public PageSummary without(Set<Flag> cleared) {
+        PageSummary page = this;
         for (Flag flag : cleared) {
             page = page.with(flag, /* value= */ false);
         }
