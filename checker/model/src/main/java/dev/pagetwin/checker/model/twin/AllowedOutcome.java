@@ -30,14 +30,14 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param designChoseOtherResult whether the design has used a choice, and returned another result than the specification
+ * @param designChoseOtherResult whether the design has chosen another result than the specification
  * @param lostDirtyBit whether the implementation lacks a dirty bit that the other CPU's store has set in {@code
  *     outcome}. The step then fails
  */
 record AllowedOutcome(Outcome outcome, boolean designChoseOtherResult, boolean lostDirtyBit) {
     /** An outcome that involves neither a choice of the design nor a lost dirty bit. */
     static AllowedOutcome exactly(Outcome outcome) {
-        return new AllowedOutcome(outcome, /* differsFromReference= */ false, /* lostDirtyBit= */ false);
+        return new AllowedOutcome(outcome, /* designChoseOtherResult= */ false, /* lostDirtyBit= */ false);
     }
 
     /**
@@ -68,7 +68,7 @@ record AllowedOutcome(Outcome outcome, boolean designChoseOtherResult, boolean l
         }
         return new AllowedOutcome(
                 TagSaveFailures.outcomeFollowingDesign(op, before, implResult),
-                /* differsFromReference= */ true,
+                /* designChoseOtherResult= */ true,
                 /* lostDirtyBit= */ false);
     }
 
@@ -129,7 +129,7 @@ record AllowedOutcome(Outcome outcome, boolean designChoseOtherResult, boolean l
         }
         return withLostDirtyBit == null
                 ? exactly(outcomes.get(0))
-                : new AllowedOutcome(withLostDirtyBit, /* differsFromReference= */ false, /* lostDirtyBit= */ true);
+                : new AllowedOutcome(withLostDirtyBit, /* designChoseOtherResult= */ false, /* lostDirtyBit= */ true);
     }
 
     /**

@@ -104,7 +104,7 @@ record ProbedPage(
 
     /** The kind of PTE as the model names it, such as {@code writable}. */
     String modelKindOfPte() {
-        // An AbstractPage's words begin with the kind of PTE, and then the kind of folio.
+        // A PageSummary's words begin with the kind of PTE, and then the kind of folio.
         return modelPage.words().get(0);
     }
 

@@ -12,7 +12,7 @@ import dev.pagetwin.spec.Scenario;
 import dev.pagetwin.spec.id.Prot;
 import org.junit.jupiter.api.Test;
 
-class AbstractPageTest {
+class PageSummaryTest {
     private static final Scenario OWNER = Scenario.boot().tagged(A, V0, P0);
 
     private static PageSummary page(Scenario scenario) {
