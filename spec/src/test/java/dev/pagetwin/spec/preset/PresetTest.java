@@ -123,10 +123,10 @@ class PresetTest {
 
     /** Decides from an operation's text whether it is disabled, independently of the preset's own code. */
     private static Predicate<Op> frozen(Preset preset, OpKind kind) {
-        boolean off =
-                Preset.OPTIONAL_PATHS.contains(kind.codePath()) && !preset.paths().contains(kind.codePath());
-        boolean unmanaged =
-                kind.codePath().equals(Preset.STORAGE) && preset.bounds().regions().isEmpty();
+        boolean off = Preset.OPTIONAL_PATHS.contains(kind.codePath())
+                && !preset.paths().contains(kind.codePath());
+        boolean unmanaged = kind.codePath().equals(Preset.STORAGE)
+                && preset.bounds().regions().isEmpty();
         if (off || unmanaged || preset.disabled().contains(kind.name())) {
             return op -> true;
         }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.cli.options.ShardOptions;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.cli.options.PresetOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
+import dev.pagetwin.checker.cli.options.ShardOptions;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.cli.options.ShardOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -8,6 +7,7 @@ import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.cli.options.ExhaustiveOptions;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.options.ShardOptions;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;

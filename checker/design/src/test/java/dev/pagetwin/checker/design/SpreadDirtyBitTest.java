@@ -77,7 +77,8 @@ class SpreadDirtyBitTest {
                     Exploration.run(full.settings().withTrustInSpecification(true), Options.defaults());
 
             assertThat(trusting.failingSteps()).isEqualTo(full.failingSteps());
-            assertThat(trusting.outcome().distinctStates()).isEqualTo(full.outcome().distinctStates());
+            assertThat(trusting.outcome().distinctStates())
+                    .isEqualTo(full.outcome().distinctStates());
         }
     }
 

@@ -93,7 +93,8 @@ public final class ServedModelLoader {
         // parameters the counterexample might pass although the bug is still there.
         DesignField.requireSameParameters(cex, selected);
         // Switch to the closest swap configuration (profile) that the selected design supports.
-        Bounds bounds = cex.bounds().withProfile(selected.adaptProfile(cex.bounds().profile()));
+        Bounds bounds =
+                cex.bounds().withProfile(selected.adaptProfile(cex.bounds().profile()));
         // Only the mode PROGRESS detects a deadlock or livelock, so keep that mode if the counterexample has it.
         Compare comparison = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
         // allOps() includes the steps after the file's failure.

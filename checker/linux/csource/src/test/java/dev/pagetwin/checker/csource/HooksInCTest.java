@@ -217,6 +217,7 @@ class HooksInCTest {
     void aFileThatIsBuiltInPartIsNamed() throws Exception {
         SourceDesign design = compile(STORE + "void other(void)\n{\n\tunknown_t value;\n}\n");
 
-        assertThat(design.minorUntestedParts()).anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
+        assertThat(design.minorUntestedParts())
+                .anyMatch(item -> item.startsWith("store.c does not compile as a whole"));
     }
 }

@@ -40,7 +40,8 @@ public record TargetReplay(
      */
     public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
         // A profile is a swap configuration. The design picks the one closest to the file's that it supports.
-        Bounds bounds = cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
+        Bounds bounds =
+                cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
         // Only PROGRESS detects a call that cannot finish, or a leak. If the file records such a failure, keep it.
         Compare effectiveCompare = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
         LiveRun run;

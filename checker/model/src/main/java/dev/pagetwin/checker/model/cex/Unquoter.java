@@ -182,7 +182,8 @@ final class Unquoter {
 
         /** The last two fields are "harm" and "why", and a file may leave out "harm". */
         private boolean startsWhyInsteadOfHarm(String text) {
-            boolean isHarmNext = !remainingFields.isEmpty() && remainingFields.get(0).equals("harm");
+            boolean isHarmNext =
+                    !remainingFields.isEmpty() && remainingFields.get(0).equals("harm");
             return isHarmNext && text.startsWith("why ");
         }
 

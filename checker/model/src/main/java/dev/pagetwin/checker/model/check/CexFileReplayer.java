@@ -182,7 +182,8 @@ public final class CexFileReplayer {
         }
         for (Counterexample cex : replayedCounterexamples) {
             // Use the file's machine, but with the design's own "profile": its settings for saving and zeroing tags.
-            Bounds bounds = cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
+            Bounds bounds =
+                    cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
             Run.showOutput(bounds, design, compare, cex.allOps());
         }
     }

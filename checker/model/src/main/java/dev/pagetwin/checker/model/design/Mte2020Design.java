@@ -44,7 +44,8 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     public static final Design CACHED = new Mte2020Design("mte-cached", MteCached::new, Paths.REFERENCE);
 
     /** Like {@link #CACHED}, but does not save the tags again when a clean page is dropped from the swap cache. */
-    public static final Design CACHED_UNHOOKED = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
+    public static final Design CACHED_UNHOOKED =
+            new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
 
     /** Tags are saved at writeback. There is no scrubbing: a zeroed page gets zero tags only in a tagged VMA. */
     @Override

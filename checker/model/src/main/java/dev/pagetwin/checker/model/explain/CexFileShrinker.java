@@ -28,7 +28,8 @@ public final class CexFileShrinker {
         // the file. An older pagetwin may have written the file, and missed some of the properties that the steps
         // break.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
-        FailureIdentity identity = FailureIdentity.of(CounterexampleDrafts.requireRepeatedFailure(replay.divergence(), design));
+        FailureIdentity identity =
+                FailureIdentity.of(CounterexampleDrafts.requireRepeatedFailure(replay.divergence(), design));
         MinimisedRun minimised =
                 CounterexampleDrafts.minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
         if (minimised.ops().equals(cex.ops())) {

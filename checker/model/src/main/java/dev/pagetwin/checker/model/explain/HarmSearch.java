@@ -116,7 +116,8 @@ final class HarmSearch {
      * its {@link OpKind#path}: {@code reclaim.unmap} belongs to the group {@code reclaim}.
      */
     private Preset focusedPreset(Preset preset) {
-        Set<String> groups = cex.ops().stream().map(op -> Ops.kindOf(op).codePath()).collect(Collectors.toSet());
+        Set<String> groups =
+                cex.ops().stream().map(op -> Ops.kindOf(op).codePath()).collect(Collectors.toSet());
         groups.addAll(SWAP_ROUND_TRIP);
         Set<String> disabled = Ops.KINDS.stream()
                 .filter(kind -> !groups.contains(kind.codePath()))

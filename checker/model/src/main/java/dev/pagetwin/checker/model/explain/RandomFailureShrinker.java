@@ -89,7 +89,8 @@ public final class RandomFailureShrinker {
             return first;
         }
         // This only shows the text. The search does not report how far it has got.
-        String activity = "searching for a failure of fewer than " + first.steps().size() + " steps";
+        String activity =
+                "searching for a failure of fewer than " + first.steps().size() + " steps";
         progress.at(activity, /* steps= */ 0, /* max= */ 0);
         FailureIdentity identity = FailureIdentity.of(found.divergence());
         Predicate<RandomSearch.FailingRun> isSameFailure =

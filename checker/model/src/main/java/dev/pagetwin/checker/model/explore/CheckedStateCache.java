@@ -85,7 +85,9 @@ final class CheckedStateCache {
         return lastKeyLo;
     }
 
-    /** Adds a state that {@link #lookUp} has not found. {@link #lastKeyHi()} and {@link #lastKeyLo()} then give its key. */
+    /**
+     * Adds a state that {@link #lookUp} has not found. {@link #lastKeyHi()} and {@link #lastKeyLo()} then give its key.
+     */
     void add(Fingerprint state, long newKeyHi, long newKeyLo) {
         lastKeyHi = newKeyHi;
         lastKeyLo = newKeyLo;

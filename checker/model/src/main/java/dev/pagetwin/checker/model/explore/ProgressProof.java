@@ -57,7 +57,8 @@ final class ProgressProof {
         if (hasStepThatLowersMeasure) {
             return;
         }
-        boolean mayLowerMeasure = idle ? actionTable.isUsedToFreeAllMemory(action) : actionTable.finishesPendingWork(action);
+        boolean mayLowerMeasure =
+                idle ? actionTable.isUsedToFreeAllMemory(action) : actionTable.finishesPendingWork(action);
         if (mayLowerMeasure) {
             // Some steps count only in some states. For example, a call may give up only if no frame is free.
             hasStepThatLowersMeasure = RemainingWork.distanceToEndOfTeardown(after) < measure

@@ -146,7 +146,8 @@ public final class RandomSearch {
             for (Supplier<RunBatch.BatchResult> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.BatchResult executed = result.get();
                 runs += executed.totals().runs();
-                addCoverageAndRows(executed.totals().coverage(), executed.totals().rows());
+                addCoverageAndRows(
+                        executed.totals().coverage(), executed.totals().rows());
                 executed.unwantedFailures().forEach(onUnwanted);
                 progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
                 if (executed.wantedFailure() != null) {

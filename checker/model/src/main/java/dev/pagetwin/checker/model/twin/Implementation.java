@@ -187,8 +187,8 @@ public final class Implementation {
     }
 
     /**
-     * Like {@link #readStateAndAccounting}, but each allocated page has the tags that it really has, even where a difference would be
-     * tolerated. The tags of free frames are left out.
+     * Like {@link #readStateAndAccounting}, but each allocated page has the tags that it really has, even where a
+     * difference would be tolerated. The tags of free frames are left out.
      */
     ObservedState readStateWithActualTags(Machine spec) {
         if (matchesExactly(spec)) {

@@ -210,7 +210,8 @@ class CountsTest {
                     /* symmetry= */ true,
                     Options.defaults().withWorkers(workers));
             check(other, 23750, 252294, 30);
-            assertThat(other.outcome().newStatesByDepth()).isEqualTo(single.outcome().newStatesByDepth());
+            assertThat(other.outcome().newStatesByDepth())
+                    .isEqualTo(single.outcome().newStatesByDepth());
             assertThat(other.coverageCounts()).isEqualTo(single.coverageCounts());
             assertThat(other.countsByOperation()).isEqualTo(single.countsByOperation());
         }

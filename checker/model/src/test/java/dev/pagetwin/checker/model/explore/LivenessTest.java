@@ -94,7 +94,8 @@ class LivenessTest {
             assertThat(result.provesProgress()).isTrue();
             assertThat(result.statesCheckedFor(Liveness.CALLS_FINISH))
                     .isPositive()
-                    .isEqualTo(result.outcome().distinctStates() - result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL));
+                    .isEqualTo(
+                            result.outcome().distinctStates() - result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL));
             assertThat(result.statesCheckedFor(Liveness.TEARDOWN_FREES_ALL)).isPositive();
         }
     }

@@ -40,8 +40,9 @@ class RandomSearchTest {
         assertThat(search.rows()).filteredOn(PresetRow::isStress).hasSameSizeAs(StressSize.ofLap(0));
         Coverage total = search.coverage();
         assertThat(total.operations())
-                .allSatisfy((name, counts) ->
-                        assertThat(counts.completed() + counts.failed()).as(name).isPositive());
+                .allSatisfy((name, counts) -> assertThat(counts.completed() + counts.failed())
+                        .as(name)
+                        .isPositive());
         assertThat(total.preconditions())
                 .allSatisfy((name, reached) -> assertThat(reached).as(name).isPositive());
     }

@@ -28,6 +28,7 @@ final class CandidateRunner {
 
     /** How often {@link #trial} has been run. */
     private long trialCount;
+
     private boolean isOutOfBudget;
 
     CandidateRunner(Trial trial, FailureIdentity wantedFailure, ShrinkBudget budget) {

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
  * is too slow for such a run. So the caller goes through two stages:
  *
  * <ol>
- *   <li>{@link #shrinkMachine} makes large cuts. {@link StepGroupRemover} drops whole groups of steps, such as all steps on
- *       one address, and {@link MachineShrinker} makes the machine smaller.
+ *   <li>{@link #shrinkMachine} makes large cuts. {@link StepGroupRemover} drops whole groups of steps, such as all
+ *       steps on one address, and {@link MachineShrinker} makes the machine smaller.
  *   <li>{@link #minimiseSteps} hands the rest to the minimiser.
  * </ol>
  *
@@ -129,8 +129,8 @@ public final class SizeShrinker {
     }
 
     /**
-     * Runs the {@link Minimiser} on the result of {@link #shrinkMachine}, with a fresh budget. A run that is still longer
-     * than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
+     * Runs the {@link Minimiser} on the result of {@link #shrinkMachine}, with a fresh budget. A run that is still
+     * longer than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
      *
      * @throws Unsupported if the failure does not repeat
      */

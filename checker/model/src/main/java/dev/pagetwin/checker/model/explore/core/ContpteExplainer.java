@@ -60,7 +60,8 @@ public final class ContpteExplainer {
      * @param before the valid PTEs before the operation
      * @param takenSteps is given the name of each step
      */
-    public ContpteExplainer(ContpteTranslator translator, Map<Address, Pte> before, Op op, Consumer<String> takenSteps) {
+    public ContpteExplainer(
+            ContpteTranslator translator, Map<Address, Pte> before, Op op, Consumer<String> takenSteps) {
         this.translator = translator;
         this.core = translator.coreWith(before);
         this.mayClean = translator.mayClean(op);

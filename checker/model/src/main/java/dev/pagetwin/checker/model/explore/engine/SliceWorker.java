@@ -18,8 +18,8 @@ import java.util.NoSuchElementException;
  * <ol>
  *   <li>{@link #expandLazily} computes the successors of the frontier. It packs them into messages for the slices that
  *       own them.
- *   <li>{@link #buildNextSlice} reads the messages that a slice has received, and builds the slice for the next level. The
- *       received states that were not visited before become its frontier.
+ *   <li>{@link #buildNextSlice} reads the messages that a slice has received, and builds the slice for the next level.
+ *       The received states that were not visited before become its frontier.
  * </ol>
  *
  * <p>The frontier is stored in arrays called <em>chunks</em>, and is expanded one chunk at a time. Both phases depend

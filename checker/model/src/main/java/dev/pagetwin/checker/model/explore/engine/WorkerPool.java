@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 
 /**
  * A pool of worker threads that includes the calling thread. {@link #run} runs one task on all workers at once, as each
- * phase of a {@link Search} does. {@link #runNumberedTasks} spreads numbered tasks over the workers of a temporary pool.
+ * phase of a {@link Search} does. {@link #runNumberedTasks} spreads numbered tasks over the workers of a temporary
+ * pool.
  */
 public final class WorkerPool implements AutoCloseable {
 

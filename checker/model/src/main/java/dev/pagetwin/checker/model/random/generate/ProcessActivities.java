@@ -184,8 +184,8 @@ final class ProcessActivities extends KernelGoals {
      */
     Goal write(MmId mm, Va va) {
         // Stg is the instruction that stores the tag of one granule.
-        Goal store = m ->
-                firstPossible(m, new Stg(mm, va, /* granule= */ 0, nextTag(m)), new Store(mm, va, /* data= */ 1));
+        Goal store =
+                m -> firstPossible(m, new Stg(mm, va, /* granule= */ 0, nextTag(m)), new Store(mm, va, /* data= */ 1));
         return faultIn(mm, va, /* write= */ true, NO_PREFERENCE).then(store.once());
     }
 

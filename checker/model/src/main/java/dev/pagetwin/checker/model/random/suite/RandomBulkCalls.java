@@ -171,8 +171,7 @@ record RandomBulkCalls(Bounds bounds, ArgumentPool pool, RandomNumbers random) {
     }
 
     private MmId processOtherThan(MmId mm) {
-        List<MmId> others =
-                pool.mms.stream().filter(other -> !other.equals(mm)).toList();
+        List<MmId> others = pool.mms.stream().filter(other -> !other.equals(mm)).toList();
         return random.pick(others);
     }
 

@@ -111,7 +111,11 @@ final class ScriptedSuiteParts {
     /** Uses so many 64K pages that the tags of the page frames no longer fit in a flat array, and go to a slab. */
     private static void addRunsWithFrameTagsInSlab(SuiteRuns runs) {
         runs.addScriptedRuns(
-                "slab-of-tags", Reference.MTE, /* count= */ 8, SizeThresholdScripts::machineWithTagsInSlab, BulkMix::run);
+                "slab-of-tags",
+                Reference.MTE,
+                /* count= */ 8,
+                SizeThresholdScripts::machineWithTagsInSlab,
+                BulkMix::run);
         runs.addScriptedRuns(
                 "slab-of-tags",
                 Reference.MTE,

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.CexPrinter;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.script.page.PageSummary;
 import dev.pagetwin.checker.model.script.page.ModelPages;
+import dev.pagetwin.checker.model.script.page.PageSummary;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;

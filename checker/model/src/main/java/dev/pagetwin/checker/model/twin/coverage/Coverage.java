@@ -176,7 +176,9 @@ public final class Coverage implements RunObserver, Serializable {
         counts.completed += completed;
         counts.failed += failed;
         rejected.forEach((reason, n) -> counts.rejected.merge(reason, n, Long::sum));
-        steps += completed + failed + rejected.values().stream().mapToLong(n -> n).sum();
+        steps += completed
+                + failed
+                + rejected.values().stream().mapToLong(n -> n).sum();
     }
 
     private Counts counts(String operation) {

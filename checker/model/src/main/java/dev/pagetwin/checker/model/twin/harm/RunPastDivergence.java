@@ -58,7 +58,8 @@ public final class RunPastDivergence {
      * @param design the implementation's code for managing tags
      * @param compare how strictly the failed run has compared the two sides
      */
-    public static @Nullable RunPastDivergence replayUntilHarm(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+    public static @Nullable RunPastDivergence replayUntilHarm(
+            Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = startReplay(bounds, design, compare, ops.size());
         Twin twin = run.twin();
         StoreHistory stores = new StoreHistory();

@@ -79,7 +79,8 @@ public final class Abstraction {
         Bounds sizes = spec.bounds();
         return new Machine(
                 sizes,
-                /* mms= */ IdMap.of(sizes.mmIds(), id -> view.alive(id.index()) ? addressSpaces.addressSpace(id, spec) : null),
+                /* mms= */ IdMap.of(
+                        sizes.mmIds(), id -> view.alive(id.index()) ? addressSpaces.addressSpace(id, spec) : null),
                 new SharedFile(
                         IdMap.of(sizes.offsetIds(), id -> fileEntry(id.index())),
                         spec.file().ghost()),

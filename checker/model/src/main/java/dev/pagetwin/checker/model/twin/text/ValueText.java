@@ -82,7 +82,8 @@ public final class ValueText {
 
     /** Formats a record as its name and its components, as in {@code present page=p0 dirty=yes}. */
     private static String recordText(Record value) {
-        StringBuilder text = new StringBuilder(OpKind.toKebabCase(value.getClass().getSimpleName()));
+        StringBuilder text =
+                new StringBuilder(OpKind.toKebabCase(value.getClass().getSimpleName()));
         for (RecordComponent component : Records.components(value)) {
             Object part = Records.get(value, component);
             if (!isDefault(component, part)) {

@@ -76,10 +76,13 @@ class CallRangesTest {
         Machine withVma = new Mmap(MM_A, Va.of(1), 1, Prot.RW, /* mte= */ true)
                 .step(withoutVma)
                 .machine();
-        assertThat(CallRanges.hasReachedEveryPte(ZAP_1_TO_2, MM_A, withVma, core)).isFalse();
-        assertThat(CallRanges.hasReachedEveryPte(FORK_TO_B, MM_A, withVma, core)).isFalse();
+        assertThat(CallRanges.hasReachedEveryPte(ZAP_1_TO_2, MM_A, withVma, core))
+                .isFalse();
+        assertThat(CallRanges.hasReachedEveryPte(FORK_TO_B, MM_A, withVma, core))
+                .isFalse();
         assertThat(CallRanges.hasReachedEveryPte(SHRINKING_MOVE, MM_A, withoutVma, core))
                 .isFalse();
-        assertThat(CallRanges.hasReachedEveryPte(SHRINKING_MOVE, MM_A, withVma, core)).isTrue();
+        assertThat(CallRanges.hasReachedEveryPte(SHRINKING_MOVE, MM_A, withVma, core))
+                .isTrue();
     }
 }

@@ -127,7 +127,8 @@ class SearchTest {
         SearchResult stopped = new Search(model, OPTIONS.withStop(() -> left.getAndDecrement() <= 0)).run();
         assertThat(stopped.status()).isEqualTo(SearchResult.Status.INCOMPLETE);
         assertThat(stopped.reason()).isEqualTo("interrupted");
-        assertThat(run(model, 1).newStatesByDepth()).startsWith(stopped.newStatesByDepth().toArray(Long[]::new));
+        assertThat(run(model, 1).newStatesByDepth())
+                .startsWith(stopped.newStatesByDepth().toArray(Long[]::new));
     }
 
     @Test

@@ -79,7 +79,8 @@ class RaceCoverageTest {
         other.count(inSwapoff(), kind("load"));
         first.add(other);
         int swapoff = InFlight.ALL.indexOf(inFlight("swapoff"));
-        assertThat(first.timesOccurred(swapoff, Ops.KINDS.indexOf(kind("unuse")))).isEqualTo(2);
+        assertThat(first.timesOccurred(swapoff, Ops.KINDS.indexOf(kind("unuse"))))
+                .isEqualTo(2);
         assertThat(first.reached()).isEqualTo(2);
     }
 }

@@ -57,8 +57,7 @@ record ProbedPage(
         PageState flags = PageState.of(program, trace, callNumber).get(0);
         long descriptor = descriptors[basePage];
         GuestState stateAtCall = trace.states().get(callNumber);
-        PageSummary fromPlugin =
-                stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
+        PageSummary fromPlugin = stateAtCall == null ? null : GuestPages.find(stateAtCall, flags, descriptor, pageSize);
         String folioOrder = ObservedPage.of(program, trace, callNumber).get(0).mappedOrder();
         long pfnOrSwapEntry = PageReports.frameOrSwapEntry(trace, callNumber);
         PageSummary modelPage = fromPlugin == null ? GuestPages.fromProcfs(flags, descriptor) : fromPlugin;
