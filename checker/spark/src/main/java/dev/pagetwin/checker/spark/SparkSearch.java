@@ -78,11 +78,11 @@ final class SparkSearch {
                 List<long[]> statistics = computeLevel(unsplit);
                 coordinator.addLevel(statistics);
                 unpersist(cached);
-                slices = splitIfLarge(unsplit, coordinator.frontier());
+                slices = splitIfLarge(unsplit, coordinator.frontierSize());
                 cached = List.of(unsplit, slices);
-                messages = slices.mapPartitionsToPair(new Tasks.Expand(description, coordinator.depth()));
-            } while (coordinator.hasMore());
-            return coordinator.outcome(parentLinks::fetch);
+                messages = slices.mapPartitionsToPair(new Tasks.Expand(description, coordinator.levelToExpand()));
+            } while (coordinator.shouldContinue());
+            return coordinator.buildResult(parentLinks::fetch);
         } finally {
             unpersist(cached);
             parentLinks.unpersist();

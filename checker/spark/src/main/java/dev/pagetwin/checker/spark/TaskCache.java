@@ -76,7 +76,7 @@ final class TaskCache {
         TaskCache cache = current;
         if (cache != null && cache.search.equals(search)) {
             synchronized (cache) {
-                cache.sentKeysBySlice.put(sentKeys.slice(), sentKeys);
+                cache.sentKeysBySlice.put(sentKeys.sliceNumber(), sentKeys);
             }
         }
     }

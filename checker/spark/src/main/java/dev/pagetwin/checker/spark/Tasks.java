@@ -55,7 +55,7 @@ final class Tasks {
             Slice slice = slices.next();
             // Remembers the states that this slice has already sent, so that they need not be sent again.
             SentKeys sent = TaskCache.borrowSentKeys(search, worker, slice.number(), level);
-            Iterator<ShuffleMessage> messages = worker.expand(slice, level, sent);
+            Iterator<ShuffleMessage> messages = worker.expandLazily(slice, level, sent);
             return new Iterator<>() {
                 private boolean released;
 
@@ -89,7 +89,7 @@ final class Tasks {
         @Override
         public Iterator<Slice> call(Iterator<Slice> slices, Iterator<Tuple2<Long, long[]>> arrived) {
             SliceWorker worker = TaskCache.borrowWorker(search);
-            Slice next = worker.accept(slices.next(), toMessages(arrived));
+            Slice next = worker.buildNextSlice(slices.next(), toMessages(arrived));
             TaskCache.releaseWorker(search, worker);
             return List.of(next).iterator();
         }

@@ -29,8 +29,8 @@ final class PeerOnSpark {
         try (SearchCluster cluster = new SparkEngine().connect(terms)) {
             SearchResult found = cluster.explore(source, observer);
             System.out.println(
-                    source.model().name() + ": " + found.status() + " states=" + found.distinct() + " transitions="
-                            + found.transitions() + " levels=" + found.levels().size() + " bytes=" + max[0]);
+                    source.model().name() + ": " + found.status() + " states=" + found.distinctStates() + " transitions="
+                            + found.transitions() + " levels=" + found.newStatesByDepth().size() + " bytes=" + max[0]);
         }
     }
 }
