@@ -49,7 +49,7 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
         if (isUserDesign) {
             skipReasons.addAll(report.replayed().skippedByReason().keySet());
         }
-        // forReview() names the broken hardware rules that are no failure, but need review.
+        // monitorsForReview() names the broken hardware rules that are no failure, but need review.
         scope.add(Heading.REVIEW, DesignCoverage.reviewNotes(report.coverage().monitorsForReview()))
                 .add(Heading.NOTE, notesOnOtherChoices(report.coverage()))
                 .add(Heading.NOT_TESTED, design.minorUntestedParts())
