@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.cex;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -54,7 +53,7 @@ final class Unquoter {
         for (int i = 0; i < lines.length; i++) {
             Matcher firstLine = FIRST_LINE.matcher(lines[i]);
             if (firstLine.matches()) {
-                String quote = Objects.requireNonNull(firstLine.group(1));
+                String quote = String.valueOf(firstLine.group(1));
                 return LineCursor.of(file, new Unquoter(quote).unquoteFrom(lines, i));
             }
         }

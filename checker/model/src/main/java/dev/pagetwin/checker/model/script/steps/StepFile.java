@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * A parsed step file: a hand-written list of steps for the model, one on each line. With such a file, a user tests one
@@ -165,7 +164,11 @@ public final class StepFile {
                 break;
             }
             if (line instanceof WrittenStep step) {
-                execution.take(step, Objects.requireNonNull(candidatesByStep.get(step)));
+                StepCandidates candidates = candidatesByStep.get(step);
+                if (candidates == null) {
+                    throw new IllegalStateException("the constructor has found no candidates for " + step);
+                }
+                execution.take(step, candidates);
             } else {
                 execution.finish();
             }
