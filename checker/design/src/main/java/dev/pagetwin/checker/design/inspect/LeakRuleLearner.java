@@ -56,7 +56,10 @@ final class LeakRuleLearner {
 
     private final Supplier<ArchHooks> designFactory;
 
-    /** The places that were seen to grow for ever. The trials share this set, so that later trials can stop sooner. */
+    /**
+     * The places that were seen to grow for ever. A trial repeats its workload to find out whether a place stops
+     * growing. The trials share this set, so that later trials need not wait for these places again.
+     */
     private final Set<Place> endlesslyGrowing = new HashSet<>();
 
     /** The trials that were repeated with {@link #OTHER_TAG_SEED}. A repeat is seldom needed, and runs on demand. */
@@ -64,10 +67,19 @@ final class LeakRuleLearner {
 
     // The results so far, which become the components of the LeakRule.
     private final Map<Place, ObjectLimit> limits = new HashMap<>();
+
+    /** The fields to which the places in {@link #limits} belong. */
     private final Set<Field> fieldsWithLimits = new TreeSet<>(BY_NAME);
+
+    /** The fields in which counting objects cannot reveal every leak. */
     private final Set<Field> fieldsThatCanHideLeaks = new TreeSet<>(BY_NAME);
+
+    /** The fields that have already leaked objects in a trial. */
     private final Set<Field> fieldsLeakingInTrials = new TreeSet<>(BY_NAME);
+
+    /** The design's fields whose types let them hold objects, whether or not a trial has used them. */
     private final List<Field> containerFields = new ArrayList<>();
+
     private final Set<Place> placesUsedInTrials = new HashSet<>();
 
     private LeakRuleLearner(Supplier<ArchHooks> designFactory) {
@@ -125,7 +137,7 @@ final class LeakRuleLearner {
 
     private static boolean canHoldObjects(Field field) {
         Class<?> type = field.getType();
-        // For an array, look at the type of its elements.
+        // Primitives and arrays of primitives hold no objects. Any other array does, even a String[].
         Class<?> element = Objects.requireNonNullElse(type.getComponentType(), type);
         return !element.isPrimitive() && !NON_CONTAINERS.contains(type);
     }
@@ -134,10 +146,12 @@ final class LeakRuleLearner {
     private static Set<Place> placesThatCouldLeak(List<LeakTrial> trials) {
         Set<Place> places = new HashSet<>();
         for (LeakTrial trial : trials) {
+            // A trial has several rounds of swap-out and release. This late round reuses the slots of an earlier round.
             ObjectCensus withManyPagesInSwap = trial.roundWithReusedSlots().allInSwap();
             places.addAll(withManyPagesInSwap.objects().keySet());
-            // A free list that was filled in advance may be empty with many pages in swap, but has several objects
-            // after a single page. The design may forget to return an object to it.
+            // Also find free lists that are filled in advance, since the design may forget to return an object to them.
+            // Many pages may drain such a list, so the count above misses it. After one page, it still has several
+            // objects.
             ObjectCensus afterFirstPage = trial.afterFirstPage();
             for (Place place : afterFirstPage.objects().keySet()) {
                 if (afterFirstPage.at(place) > 1) {
@@ -153,7 +167,17 @@ final class LeakRuleLearner {
                 variant, key -> LeakTrial.run(designFactory.get(), variant, OTHER_TAG_SEED, endlesslyGrowing));
     }
 
-    /** Decides whether a place gets a limit. A place that does not grow with the pages in swap needs none. */
+    /**
+     * Decides whether a place gets a limit. The trials show what the place does with the objects of released pages:
+     *
+     * <ul>
+     *   <li>{@code LEAKED}: it neither frees nor reuses them. It gets a limit, so that tests report the leak.
+     *   <li>{@code REUSED}: it keeps them for later pages, as a pool does. It gets no limit.
+     *   <li>{@code FREED}: it gives them up. It gets a limit, unless it frees them late ({@code defersFrees}).
+     * </ul>
+     *
+     * <p>A place that does not grow with the pages in swap needs no limit.
+     */
     private void learnPlace(Place place, TrialsByUsage trials) {
         boolean isEverLeaked = trials.has(PlaceUsage.LEAKED);
         boolean isEverReused = trials.has(PlaceUsage.REUSED);
@@ -162,7 +186,7 @@ final class LeakRuleLearner {
             fieldsLeakingInTrials.add(place.field());
             addLimit(place, trials);
         } else if (isEverReused || trials.defersFrees()) {
-            // The number of objects is bounded, but the trials give no limit that holds for every kernel path.
+            // Objects may rightly remain here. Their number is bounded, but other workloads may leave more of them.
             fieldsThatCanHideLeaks.add(place.field());
         } else if (isEverFreed) {
             addLimit(place, trials);
@@ -184,6 +208,7 @@ final class LeakRuleLearner {
      * allocator can leak its memory without any change in the number of Java objects.
      */
     private void noteOwnAllocators(List<LeakTrial> trials) {
+        // Whether the design has ever had no room for a page's tags.
         boolean hasLimitedCapacity = trials.stream().anyMatch(LeakTrial::ranOutOfCapacity);
         for (Place place : OwnAllocatorFinder.findPlaces(designFactory, hasLimitedCapacity)) {
             if (!limits.containsKey(place)) {

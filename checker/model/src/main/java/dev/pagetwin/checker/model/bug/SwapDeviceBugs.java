@@ -66,7 +66,8 @@ final class SwapDeviceBugs {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
                             // This method returns null to allow the allocation. The correct method requires free slots
-                            // on a device that is on. The bug tests only for free slots if the device is in swapoff.
+                            // on a device that is on. The bug also accepts free slots on a device that is in swapoff,
+                            // provided that another device is on.
                             boolean slotIsInSwapoff = slot != Ids.NO_SLOT
                                     && k.swap.anyDeviceIs(SwapDeviceState.ON)
                                     && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;

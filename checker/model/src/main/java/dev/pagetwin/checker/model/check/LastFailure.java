@@ -23,13 +23,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * still there, the user hears so at once.
  */
 public final class LastFailure {
-    /** The JSON report, with the id of the replayed counterexample. */
+    /** The contents of the JSON report: the id of the replayed counterexample. */
     private record Document(String replayed) {}
 
     private LastFailure() {}
 
-    /** The result of a check that ends at these steps; null if they pass now, or fail as the baseline allows. */
+    /**
+     * Replays the steps of {@code last} on the design. If they still fail, shrinks them, writes the new counterexample,
+     * and returns the result of the whole check.
+     *
+     * @return null if the steps pass now, or if their failure is a known one that {@code --baseline} lists
+     */
     public static @Nullable RunResult replay(Counterexample last, Design design, Compare compare, RunContext context) {
+        // The zeros are the work done and the total work, which a replay does not count.
         context.progress().at("replaying the last failure", 0, 0);
         TargetReplay replay = Watchdog.watch(() -> TargetReplay.of(last, design, compare));
         Counterexample failed = replay.failure();
@@ -37,23 +43,34 @@ public final class LastFailure {
         if (failed == null || divergence == null || context.baseline().accepts(FailureResults.signature(divergence))) {
             return null;
         }
-        // The steps may now show another bug, which needs only some of them.
-        Preset preset =
-                new Preset(last.preset(), "counterexample bounds", failed.bounds(), Preset.OPTIONAL_PATHS, Set.of());
+        // Shrink the steps again: they may now show another bug, which needs only some of them. The shrinker expects a
+        // failing run of a random search. So present the steps as such a run, on a preset with their own bounds.
+        Preset preset = new Preset(
+                last.preset(),
+                "counterexample bounds",
+                failed.bounds(),
+                Preset.OPTIONAL_PATHS,
+                /* disabled= */ Set.of());
         RandomSearch.FailingRun found = new RandomSearch.FailingRun(preset, failed.ops(), divergence);
         Counterexample shrunk = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrink(design, failed.compare(), found)
                 .withSource(last.source());
-        TestResult test = FailureResults.fileWriter(context).write(shrunk, design, List.of());
+        // Writing the counterexample's file also gives the failed test to report.
+        TestResult test = FailureResults.fileWriter(context).write(shrunk, design, /* notes= */ List.of());
         Document document = new Document(last.id());
         return new RunResult(
                 List.of(test.withSignature(FailureResults.signature(divergence))),
-                List.of(),
+                /* summary= */ List.of(),
                 design.name() + " still fails the steps of the last failure; see " + shrunk.id()
                         + Counterexamples.EXTENSION,
                 document,
                 verdict -> new RunPage(
-                                "check", verdict, List.of(), FailureResults.linksToPage(shrunk), List.of(), document)
+                                "check",
+                                verdict,
+                                /* notes= */ List.of(),
+                                FailureResults.linksToPage(shrunk),
+                                /* sections= */ List.of(),
+                                document)
                         .html());
     }
 }

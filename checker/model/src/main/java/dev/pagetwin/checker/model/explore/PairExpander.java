@@ -42,9 +42,15 @@ final class PairExpander extends MachineExpander {
     /** Another handle on the same kernel, which runs steps and reads the state in the specification's terms. */
     private final Implementation impl;
 
+    /** Fast checks that a step agrees on both sides. */
     private final QuickChecks quick;
+
+    /** Decides whether a step has passed, and emits its successor or reports its failure. */
     private final PairStepJudge judge;
+
     private final PairStepRunner stepRunner;
+
+    /** The specification's state at boot. */
     private final Machine bootMachine;
 
     /**
@@ -75,6 +81,7 @@ final class PairExpander extends MachineExpander {
         this.kernel = new LoadedKernel(bootedKernel);
         this.rejections = new int[actionTable.size()];
 
+        // Inherited: loaded (the specification's half of the loaded state), coverage, progressProof and encoder.
         PairSearchParts parts =
                 new PairSearchParts(settings, actionTable, loaded, kernel, impl, quick, coverage, progressProof);
         PairSymmetry symmetry = new PairSymmetry(bounds, bootedKernel, impl, storedIds);
@@ -101,8 +108,8 @@ final class PairExpander extends MachineExpander {
             return null;
         }
         if (settings.compare().permitsDesignChoices()) {
-            // The judge has checked this state already, with the step that reached it. The invariants run again only
-            // because that counts their coverage.
+            // In this mode the specification follows the design's choices, and the judge checks the invariants after
+            // each step. They run again here only to count their coverage.
             super.violation();
             return null;
         }
@@ -119,6 +126,8 @@ final class PairExpander extends MachineExpander {
                     List.of(
                             "the design's state differs after it was saved and loaded; check its save and load, or give it these methods"));
         }
+        // PROGRESS mode checks every state, even at the depth limit. Other modes first take the steps, which may make
+        // the check unnecessary.
         boolean alwaysChecksProgress = settings.compare() == Compare.PROGRESS;
         if (alwaysChecksProgress) {
             checkProgress(sink);
@@ -132,11 +141,12 @@ final class PairExpander extends MachineExpander {
         progressProof.beginState(loaded.machine(), sink);
         findAndCheckRejections(sink);
         takeAllowedActions(sink);
-        // Most states need no check: one of their steps leads to a state with less left to finish or to free, and the
-        // search examines that state too. ProgressProof has the argument.
+        // Most states need no check: one of their steps gets closer to finishing the calls and freeing the memory, and
+        // the search examines that successor too. ProgressProof has the argument.
         if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
         }
+        // "Stuck" means that no step has changed the state. This is only a statistic, apart from the progress check.
         if (judge.isStateStuck()) {
             sink.count(CoverageCounters.STUCK_STATES);
         }
@@ -179,6 +189,7 @@ final class PairExpander extends MachineExpander {
 
     /** Takes each action that the specification allows, and counts the rejections of the others. */
     private void takeAllowedActions(Sink sink) {
+        // The check of the rejections has left the kernel in the loaded state.
         kernel.setNeedsRestore(false);
         judge.beginState();
         for (int action = 0; action < rejections.length; action++) {
@@ -195,6 +206,7 @@ final class PairExpander extends MachineExpander {
      * the search.
      */
     private void countDesignConditions(Sink sink) {
+        // The conditions have consecutive counters, in the order of the map.
         int counter = CoverageCounters.FIRST_DESIGN_CONDITION;
         for (boolean holds :
                 impl.ownProperties().conditionsReached(loaded.machine()).values()) {

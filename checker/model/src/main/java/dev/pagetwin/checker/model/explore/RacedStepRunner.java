@@ -41,7 +41,7 @@ final class RacedStepRunner {
      */
     record RacesOfStep(Set<PteRace> races, LongArrayList readerCacheKey) {}
 
-    /** What a run with a racing access has done: its result, the bit that hardware set, and the state after it. */
+    /** What a raced run has done: its result, the access flag or dirty bit that hardware set, and the new state. */
     private record RaceEffect(Result result, HardwareEvent.Marked hardwareUpdate, Snapshot state) {}
 
     private final ActionTable actionTable;
@@ -115,10 +115,12 @@ final class RacedStepRunner {
      * same effect at an earlier moment.
      */
     private void takeAtEachMoment(int action, PteRace race, Sink sink) {
+        // race says which access happens. timedRace is the same access at one particular moment.
         Set<RaceEffect> seenEffects = new HashSet<>();
         PteRace timedRace = RaceMoments.first(race);
         while (timedRace != null) {
             Raced op = new Raced(actionTable.op(action), timedRace);
+            // Record the raced operation, so that the judge sees the race although it is passed only the action.
             loaded.beginVariant(op);
             kernel.restore();
             QuickChecks.RacedStepResult run = quick.runWithRace(op, loaded.machine());
@@ -130,15 +132,18 @@ final class RacedStepRunner {
                 boolean isNewEffect = seenEffects.add(new RaceEffect(run.result(), update, kernel.currentSnapshot()));
                 if (isNewEffect) {
                     // The specification allows the access to come wholly before the step, or wholly after it.
+                    // outcomes() adds the access in both orders. Raced.apply() takes only the step, without the race.
                     Function<Machine, Outcome> stepWithoutRace = op::apply;
                     List<Outcome> allowed = race.outcomes(loaded.machine(), update.contiguous(), stepWithoutRace);
                     emitMatchingOutcome(action, run, allowed, sink);
                 }
             }
+            // Once the access comes too late to overlap the step, RaceMoments ends the current series of moments.
             boolean accessWasDuringStep = run.overlapped();
             timedRace = RaceMoments.next(timedRace, accessWasDuringStep);
         }
         loaded.endVariant();
+        // The last run has changed the kernel, so the next step must restore the loaded state first.
         kernel.setNeedsRestore(true);
     }
 

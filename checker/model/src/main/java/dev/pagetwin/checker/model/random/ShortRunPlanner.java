@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Plans the short runs of a random search, except for those that vary an earlier run. A short run tests a
+ * Plans the short runs of a random search. (Runs that vary an earlier run are not planned here.) A short run tests a
  * <em>design</em> (the implementation under test) on a small machine. Thread-safe. There are four kinds:
  *
  * <ul>
@@ -97,7 +97,7 @@ final class ShortRunPlanner {
         this.hasContinuedRuns = !bugStarts.isEmpty();
         boolean hasSweeps = needsSweeps(design, compare) && hasContinuedRuns;
         this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
-        // A design that "has only hooks" supplies the architecture's callbacks, and leaves core mm code as it is.
+        // hasOnlyArchHooks(): the design supplies the architecture's callbacks, and leaves core mm code as it is.
         this.activityRunPresets = isFullSearch && design.hasOnlyArchHooks() ? ActivityRun.presets(design) : List.of();
     }
 

@@ -77,7 +77,7 @@ final class RaceLimits {
 
     private RaceLimits() {}
 
-    /** Whether the executor can run a step under the program's settings. */
+    /** Whether the executor can run a step, given the program's settings and live processes in {@code memory}. */
     static boolean canRun(Memory memory, Step step) {
         if (!ExecutorLimits.isConsistentSetup(memory.setup())) {
             return false;
@@ -92,9 +92,9 @@ final class RaceLimits {
         List<Call> secondThread = step.racingCalls();
         for (Call call : secondThread) {
             // All calls of the second thread must be in one live process.
-            boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.isAlive(call.mm());
+            boolean isInSameLiveProcess = call.mm() == secondThread.get(0).mm() && memory.isAlive(call.mm());
             boolean startsRaceOrIsKilled = call.has(Arg.RACE) || call.has(Arg.KILL);
-            if (!isInThreadsProcess || startsRaceOrIsKilled || !mayRaceWithEachOther(first.type(), call.type())) {
+            if (!isInSameLiveProcess || startsRaceOrIsKilled || !mayRaceWithEachOther(first.type(), call.type())) {
                 return false;
             }
         }

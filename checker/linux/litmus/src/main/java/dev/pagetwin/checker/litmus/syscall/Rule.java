@@ -8,21 +8,23 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * What the specification says about one type of call, such as mmap or a load. The rule of munmap, for example, says
- * that the call must return 0, and that each of its pages is a hole afterwards:
+ * What the specification of system calls says about one type of call, such as mmap or a load. The rule of munmap, for
+ * example, says that the call must return 0, and that each of its pages is a hole afterwards:
  *
  * <pre>{@code
  * Rule.succeedingWithEffect(Rule.ALWAYS, Rule.changingEachPage(page -> Page.HOLE))
  * }</pre>
  *
- * <p>A rule has two conditions. If both hold, the call is <em>defined</em>: the rule predicts what it does. After the
- * call has run on a real kernel, {@link SyscallOracle} applies first the judge, and then the effect.
+ * <p>A call is <em>defined</em> if the conditions {@code precondition} and {@code specificationCovers} both hold. The
+ * rule then predicts what the call does. After the call has run on a real kernel, {@link SyscallOracle} applies first
+ * the judge, and then the effect.
  *
- * <p>The conditions look at VMAs, and never at the contents of pages. Only the effect changes VMAs, and it does not see
- * the kernel's answers. So we know before a test program runs whether all its calls are defined.
+ * <p>We know before a test program runs whether all its calls are defined. The reason is that the conditions look at
+ * VMAs, not at the contents of pages. VMAs change only through effects, which do not depend on what the kernel answers.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
- * @param specificationCovers what this specification or the test program requires, although Linux does not
+ * @param specificationCovers whether this specification and the test program can handle the call. Linux may accept
+ *     calls that they cannot handle
  * @param judge checks what the process has observed, and updates the state to match. After a load has read 7, for
  *     example, the page is known to hold 7
  * @param effect the changes to the state that happen whatever the process observed
@@ -38,7 +40,7 @@ record Rule(
     /** The judge of a call that may return anything. */
     static final Judge ANY_RESULT = (memory, call, seen) -> memory;
 
-    /** A second object that does the same, so that {@link #isInvisible} can tell the two apart. */
+    /** Like {@link #ANY_RESULT}, but a separate object: {@link #isInvisible} recognises a rule by this judge. */
     private static final Judge ANY_RESULT_OF_INVISIBLE_CALL = (memory, call, seen) -> memory;
 
     /** A call that is invisible to the process: it must change no data, tag or VMA, and may return anything. */
@@ -47,7 +49,7 @@ record Rule(
     /** A folio split, which is invisible too. */
     static final Rule SPLIT = INVISIBLE.definedOnlyIf(Rule::isSplitOrderAlwaysSupported);
 
-    /** A call that the specification defines in no state. */
+    /** A call that is never defined. Only the last condition matters, which is always false. */
     static final Rule UNDEFINED = succeedingWithEffect(ALWAYS, NO_EFFECT).definedOnlyIf(ALWAYS.negate());
 
     /** Checks what a call has observed, and returns the state that remains possible. */
@@ -85,11 +87,12 @@ record Rule(
         return judge == ANY_RESULT_OF_INVISIBLE_CALL;
     }
 
+    /** Whether the judge is {@link #ANY_RESULT}. False for invisible calls: ask {@link #isInvisible} for those. */
     boolean acceptsAnyResult() {
         return judge == ANY_RESULT;
     }
 
-    /** Whether all changes that the call makes depend on what it observes. */
+    /** Whether the effect is {@link #NO_EFFECT}. The judge may still change the state. */
     boolean hasNoFixedEffect() {
         return effect == NO_EFFECT;
     }

@@ -19,11 +19,14 @@ import java.util.Locale;
 
 /**
  * Turns a kernel's failures into counterexample files and test results. A {@link Finding} is a failure together with
- * the test programs that cause it. It becomes a {@link Bug} once it is judged, for example as known or new.
+ * the test programs that cause it. It becomes a {@link Bug} once it is judged, for example as known or as
+ * <em>new</em>. If a patch is under test, "new" means that the patch is blamed.
  *
  * <p>A failure that may reveal a security bug of a released kernel is <em>withheld</em>: the report shows only its
  * title, and its file goes to a directory that only the user can read. The <em>base</em>, which is the kernel without
  * the patch under test, counts as released.
+ *
+ * @param features what the tested kernel has reported about itself, such as its release and its page size
  */
 public record FailureReporter(KernelTarget target, Capabilities features, RunContext context) {
     /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
@@ -55,7 +58,7 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
         return Redaction.result(name, bug, hasBase, exposureOf(bug));
     }
 
-    /** Whether a bug is withheld: always, never, or depending on its kind of failure. See {@link #exposureOf}. */
+    /** Whether a judged bug is withheld. This follows from {@link #exposureOf} and from the kind of failure. */
     boolean isWithheld(Bug bug) {
         return exposureOf(bug).withholds(bug.finding());
     }
@@ -73,11 +76,12 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
         if (mayShowSecurityBugOfBase(bug)) {
             return Exposure.BUG_OF_BASE; // always withheld
         }
-        // A bug of the patch is in no released kernel. A "bounded cache" only looked like a leak, and is no bug at all.
+        // A bug of the patch is in no released kernel. A bounded cache is a false alarm: a slab cache that seemed to
+        // leak, but then stopped growing.
         if (isCausedByPatch(bug) || bug.isBoundedCache()) {
             return Exposure.NONE; // never withheld
         }
-        // A released kernel may fail in the same way.
+        // The base is not suspected of anything worse, but a released kernel may fail in the same way.
         return Exposure.SAME_FAILURE; // withheld if this kind of failure may be a security bug
     }
 
@@ -90,7 +94,10 @@ public record FailureReporter(KernelTarget target, Capabilities features, RunCon
         return bug.harmsBase() || (bug.isNew() && !bug.isNewAndSafeToPublish());
     }
 
-    /** Whether the patch under test is shown to cause a bug. */
+    /**
+     * Whether the patch under test is shown to cause a bug: the patch is blamed, and the runs on the base have cleared
+     * the base. The same two facts make the bug safe to publish.
+     */
     boolean isCausedByPatch(Bug bug) {
         return target.base() != null && bug.isNewAndSafeToPublish();
     }

@@ -18,9 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Prepares a {@link Workspace}, the directory in which kernels are built, for one version of a patch series. A
- * <em>version</em> is either the base (the tree without the series) or the tree after one of the patches. It is given
- * as an {@link Overlay}: the files in which it differs from the user's tree. A {@link KernelJob} describes the build of
- * one version: its sources, its config and its cache key.
+ * <em>version</em> is either the base (the tree without the series) or the tree after one of the patches.
+ *
+ * <p>A version is given as an {@link Overlay}: the files in which it differs from the user's tree. A {@link KernelJob}
+ * describes its build.
  *
  * <p>Every use of make takes these steps:
  *
@@ -47,8 +48,9 @@ final class SeriesWorkspace {
     private final KernelJob baseJob;
 
     /**
-     * A digest of this series' <em>host code</em>: the Makefiles, scripts and programs that its build may run on this
-     * machine. Two series share objects only if it is the same.
+     * A digest of the <em>host code</em> of all versions of this series. Host code is whatever the build may run on
+     * this machine: Makefiles, scripts, programs, and the headers that those may include. Two series share objects only
+     * if this digest is the same.
      */
     private final String hostCodeDigest;
 
@@ -64,8 +66,8 @@ final class SeriesWorkspace {
      * @param make runs make on that version
      * @param notes remarks about the config, to be shown to the user
      * @param edited the files that were changed, added or deleted since make last ran on the active objects
-     * @param hasSameBuildRules whether .config is unchanged and no file was deleted since that run. Makefiles are not
-     *     compared: a changed Makefile shows only in {@code edited}
+     * @param hasSameBuildRules whether .config is unchanged and no file was deleted since that run. Despite the name,
+     *     this says nothing about Makefiles: look for those in {@code edited}
      */
     record ConfiguredVersion(Make make, List<String> notes, Set<String> edited, boolean hasSameBuildRules) {}
 
@@ -100,7 +102,7 @@ final class SeriesWorkspace {
         return baseJob;
     }
 
-    /** Returns the files that have changed in the base since an earlier run built it, as by the user's edits. */
+    /** Returns the files that have changed in the base since an earlier run built it, e.g. that the user has edited. */
     Set<String> editedInBase() {
         return editedInBase;
     }
@@ -110,7 +112,10 @@ final class SeriesWorkspace {
         return version.equals(versions.series().base()) ? baseJob : versions.jobFor(version, hostCodeDigest);
     }
 
-    /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
+    /**
+     * Returns the cache directory of a job's kernel, and leases it so that no process evicts it. The workspace's lock
+     * also guards this directory.
+     */
     Path kernelDirectory(KernelJob job) throws IOException {
         return workspace.cache().lease(BuildCache.Kind.KERNELS, versions.release() + "-" + job.key());
     }
@@ -167,15 +172,17 @@ final class SeriesWorkspace {
      * includes it. To save that time, {@link HeaderSetBuilder} first marks the unaffected objects as up to date.
      */
     private void activateCopyOfBaseObjects(Overlay version) throws IOException {
+        // Empty if the base's objects are out of date, or if HeaderSetBuilder can reuse none of them.
         Optional<ObjectSet> adaptedToHeaders = hasBaseObjects()
                 ? new HeaderSetBuilder(this, versions, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (adaptedToHeaders.isPresent()) {
-            // These objects suit only this version's headers. So only a version with the same changes to host code,
-            // which includes all headers, may take them over.
+            // These objects suit only this version's headers, but hostCodeDigest is the same for the whole series. So
+            // add this version's own changes to host code, headers included. Another version then reuses the objects
+            // only if it has the same changes.
             List<String> changesToHostCode = versions.changedHostFileDigests(version);
-            String hostCodeOfVersion = Digest.of(hostCodeDigest, changesToHostCode.toString());
-            workspace.activateSeries(adaptedToHeaders.get(), hostCodeOfVersion, versions.changedFiles(version));
+            String versionDigest = Digest.of(hostCodeDigest, changesToHostCode.toString());
+            workspace.activateSeries(adaptedToHeaders.get(), versionDigest, versions.changedFiles(version));
         } else {
             workspace.activateSeries(baseObjects(), hostCodeDigest, versions.changedFiles(version));
         }
@@ -189,7 +196,7 @@ final class SeriesWorkspace {
         return workspace.sets().base(toolsDigest, baseConfigText());
     }
 
-    /** Whether the workspace has a complete build of exactly this base. */
+    /** Whether {@link #baseObjects} is up to date: a complete build of exactly this base. */
     boolean hasBaseObjects() throws IOException {
         return baseObjects().lastBuiltKey().equals(baseJob.key());
     }

@@ -45,22 +45,24 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     /**
      * Makes the copy equal to a snapshot of the sources. A file that has changed since make last ran on the active set
      * gets the current time, so that make rebuilds it. Any other file gets back the modification time that it had then.
+     * If make has never run on the set, all files get {@link #LONG_AGO}.
      *
-     * @param filesWithoutPch the C files to compile without the precompiled header. A file also counts as changed if it
-     *     had the precompiled header in the last make and now does not, or the other way round
+     * @param filesWithoutPch the C files to compile without the precompiled header. A file that has joined or left
+     *     this group since the last make also counts as changed
      * @return the paths that were changed, added or deleted since that last make
      * @throws BadInput if a path leaves the tree, or names both a file and a directory
      */
     Set<String> sync(Snapshot snapshot, Set<String> filesWithoutPch) throws IOException {
         ObjectSet set = workspace.activeSet();
         SourceManifest atLastMake = SourceManifest.read(set.file(State.MANIFEST));
+        // This writes a file in the set. That file's modification time serves as the current time below.
         set.markBuildIncomplete();
         boolean isNewSet = atLastMake.isEmpty();
         long timeOfChangedFiles = isNewSet ? LONG_AGO : timeOfMarking(set);
         SourceManifest wanted = atLastMake.updatedTo(snapshot.digestByPath(), filesWithoutPch, timeOfChangedFiles);
         wanted.write(set.file(State.MANIFEST));
         rewriteOutdatedFiles(snapshot, wanted);
-        // The copy now matches the set's manifest.
+        // The copy now matches the set's manifest, so store the same text as the copy's manifest.
         StateFiles.write(manifestOfCopy(), set.get(State.MANIFEST));
         return new TreeSet<>(wanted.pathsDifferingFrom(atLastMake));
     }
@@ -78,7 +80,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return workspace.directory().resolve("manifest");
     }
 
-    /** Returns the paths that were changed, added or deleted in a snapshot since make last ran on a set. */
+    /** Returns the paths that a snapshot adds, deletes or gives other contents since make last ran on a set. */
     static Set<String> differences(ObjectSet set, Snapshot snapshot) throws IOException {
         return SourceManifest.read(set.file(State.MANIFEST)).pathsWithOtherContents(snapshot.digestByPath());
     }
@@ -99,11 +101,12 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         copyFiles(outdated, snapshot, wanted);
     }
 
-    /** Deletes these paths from the copy. */
+    /** Deletes outdated paths from the copy. {@link #copyFiles} then writes those that are still wanted. */
     private void deleteFiles(TreeSet<String> paths, SourceManifest wanted) throws IOException {
         // In descending order, a/b is deleted before a.
         for (String path : paths.descendingSet()) {
-            // A new file needs no deleting. An unwanted path always does, since exists() overlooks a dangling link.
+            // Skip a wanted file that does not exist yet. Delete an unwanted path even if exists() is false, because
+            // it may be a dangling link.
             boolean isNewFile = !workspace.source().resolve(path).toFile().exists() && wanted.contains(path);
             if (!isNewFile) {
                 Directories.delete(resolveInside(path));
