@@ -29,10 +29,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Computes the successors of a state in the search of {@link ContpteTieModel}, which ties the implementation to the
- * <em>core</em> {@link ContpteBlocks}, a small specification of contiguous PTEs: the core must allow every PTE write
- * and TLB flush of the implementation. The full specification does not run, so a state is just a snapshot of the
- * implementation.
+ * Computes the successors of a state in the search of {@link ContpteTieModel}. That search checks the implementation
+ * against the <em>core</em> {@link ContpteBlocks}, a small specification of contiguous PTEs. The core must allow every
+ * PTE write and TLB flush of the implementation. Such a check is called a <em>tie</em>. The full specification does not
+ * run, so a state is just a snapshot of the implementation.
  *
  * <p>The search engine first calls {@link #load} with a state. Then {@link #expand} does this for each {@code action},
  * which is the number of an operation:
@@ -185,7 +185,8 @@ final class ContpteExpander extends MachineExpander {
 
     private RaceOutcome runWithRace(int action, PteRace race) {
         Op raced = new Raced(actionTable.op(action), race);
-        // Record the race, so that a report of a failure names the operation together with its race.
+        // Record the raced operation as a "variant" of the plain one, so that a report of a failure names the race too.
+        // expand() ends the variant.
         loaded.beginVariant(raced);
         kernel.restore(loadedSnapshot);
         impl.run(raced);

@@ -20,6 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * while it holds others, this class records an {@link Order}. If it takes B under A, and later A under B, the orders
  * form a cycle, and that is a violation. A trylock never waits, so it records no order.
  *
+ * <p>This class also decides when a trylock fails. With one thread, no lock is ever really busy. So a test can ask
+ * {@link BusyLock} to pretend that another CPU holds a lock, and this class checks that another CPU could hold it.
+ *
  * <p>Not thread-safe.
  */
 public final class LockRules {
@@ -29,7 +32,10 @@ public final class LockRules {
     /** The orders that were recorded so far. */
     private final LockOrderGraph orderGraph = new LockOrderGraph();
 
-    /** Knows which locks are only ever held under others. If B is only held under A, then A is an outer lock of B. */
+    /**
+     * Knows which locks are only ever held under others. If B is only held under A, then A is an <em>outer lock</em> of
+     * B. While the design holds A exclusively, no other CPU can hold B, so a trylock of B must succeed.
+     */
     private final OuterLocks outerLocks = new OuterLocks();
 
     /** Names a lock and the line that took it, for messages. */
@@ -168,7 +174,7 @@ public final class LockRules {
         for (int i = held.size() - 1; i >= 0; i--) {
             if (held.get(i).lock().equals(lock)) {
                 held.remove(i);
-                outerLocks.noteRelease(held);
+                outerLocks.noteRelease(held); // Passes the locks that are still held.
                 return true;
             }
         }
@@ -178,7 +184,7 @@ public final class LockRules {
     /** Notes that the held locks which match the predicate are released. */
     public void releaseIf(Predicate<LockAcquisition> isReleased) {
         if (held.removeIf(isReleased)) {
-            outerLocks.noteRelease(held);
+            outerLocks.noteRelease(held); // Passes the locks that are still held.
         }
     }
 
@@ -227,7 +233,7 @@ public final class LockRules {
         return orderGraph.orders();
     }
 
-    /** Restores the orders from a saved state. */
+    /** Restores the orders from a saved state. Also forgets which locks are held, and which are outer locks. */
     public void restoreOrders(List<Order> saved) {
         held.clear();
         outerLocks.clear();

@@ -9,9 +9,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The script of a {@link ShortRun}. A later run can ask for its steps, to mutate them.
+ * The recipe for one random run of a few dozen steps. Each time it is applied, it takes the same steps. A
+ * {@link ShortRun} chooses the steps, and a {@link LiveRun} executes them on the specification and the implementation.
  *
- * @param original gives the steps that this run mutates; none for a run from boot
+ * @param generator gives the generator of random steps
+ * @param original gives the steps that this run varies, such as those of an earlier run; an empty list for a run from
+ *     boot. This is a supplier because the earlier run must be repeated to learn its steps
+ * @param testsRejections whether the implementation must also show that it rejects the steps that the specification
+ *     rejects
  */
 public record ShortScript(
         Supplier<Generator> generator, Supplier<List<Op>> original, long seed, boolean testsRejections)
@@ -22,10 +27,12 @@ public record ShortScript(
     }
 
     /**
-     * Repeats this script up to its cleanup, only to learn its steps. The states are not compared, since the original
-     * run has done that.
+     * Repeats this script without the cleanup steps at its end, and returns the steps, so that a later run can vary
+     * them. The script was checked when it first ran, so the repetition saves time by skipping checks.
      */
     List<Op> repeatOn(LiveRun run) {
+        // Both settings change "run" itself. The first skips the invariants while the implementation's state equals the
+        // specification's. The second in effect turns off the comparison of whole states.
         takeSteps(run.skippingInvariantsWhileEqual().compareEvery(Integer.MAX_VALUE));
         return run.ops();
     }

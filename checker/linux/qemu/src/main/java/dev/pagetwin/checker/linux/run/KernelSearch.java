@@ -37,28 +37,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link SearchReporter} says what was tested.
  * </ol>
  *
- * <p>A {@link State} is a list of system calls, such as "swapped out; fork". Where this class passes on a call that
- * reaches the patch, it passes such a list: the calls that prepare the memory, and then the call itself.
+ * <p>A system call <em>reaches the patch</em> if it runs changed code. The search tests each call in some state of
+ * memory, and call and state together are a {@link Transition}. This class stores a transition as the {@link State}
+ * that it leads to: "folio=pmd; fork" stands for a fork with a PMD-sized folio.
  *
  * <p>The <em>base</em> is the kernel without the patch under test.
  */
 public final class KernelSearch {
-    /** The share of the remaining progress bar that the main search takes. */
+    /** When the search starts, it gets this fraction of what is left of the progress bar. */
     private static final double SEARCH_PROGRESS = 0.85;
 
-    /** A search can do some work on one thread before it starts the others. This value asks for no such work. */
-    private static final long START_ALL_THREADS_AT_ONCE = 0;
+    /** How much work a search does on one thread before it starts the others, in steps of the budget: none. */
+    private static final long NO_SINGLE_THREADED_STEPS = 0;
 
     /**
      * The additional inputs of a search on a source tree, as opposed to a kernel image.
      *
      * @param kernels the kernels that were built from the tree, with and without the patch
      * @param indexing the budgets for the index (see {@link Indexing}); null to search without an index
-     * @param baseFeatures derives the features of the base from the features of the tested kernel
+     * @param baseFeatures given the {@link Capabilities} of the tested kernel, returns those of the base
      * @param changePolicy how differences in behaviour from the base are reported
      * @param needsMoreCoverage given the kernel instructions that have run, tells whether too few changed lines are
      *     covered
-     * @param firstTransitions calls that are known to reach the patch, and so should run first
+     * @param firstTransitions the transitions that are known to reach the patch, and so should run first
      * @param changedSourceFunctions the names of the functions that the patch changes in the source
      */
     public record TreeInputs(
@@ -76,8 +77,8 @@ public final class KernelSearch {
      * index is slow, so a search may first try to find a bug without it.
      *
      * @param budget the work of building the index
-     * @param earlySearchSteps how long to search before the index is built, counted in average system calls; 0 to build
-     *     it at once
+     * @param earlySearchSteps how much to search before the index is built; 0 to build it at once. A step is the work
+     *     of an average system call
      */
     public record Indexing(SearchBudget budget, long earlySearchSteps) {}
 
@@ -112,8 +113,8 @@ public final class KernelSearch {
      * Searches with the chosen strategies, within a budget. The failures go to the run's summary.
      *
      * @param tree null for a kernel image
-     * @return the calls that reached the patch. A later search, for example on a kernel with lockdep, can take them as
-     *     its {@link TreeInputs#firstTransitions}
+     * @return the transitions that reached the patch. A later search, for example on a kernel with lockdep, can take
+     *     them as its {@link TreeInputs#firstTransitions}
      */
     public List<State> check(@Nullable TreeInputs tree) {
         List<KernelInput> counterexamples = run.target().counterexampleFiles().stream()
@@ -126,9 +127,9 @@ public final class KernelSearch {
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         ChangeResults.Policy policy = tree == null ? ChangeResults.Policy.LENIENT : tree.changePolicy;
         beginSearchStage();
-        Comparison comparison = driver.runToEnd(search, budget);
-        new SearchReporter(run, search, driver.triage(), comparison).report(seed, SearchReport.NO_DEPTH, policy);
-        return callsReachingPatch(search.corpus());
+        Comparison baseDiff = driver.runToEnd(search, budget);
+        new SearchReporter(run, search, driver.triage(), baseDiff).report(seed, SearchReport.NO_DEPTH, policy);
+        return transitionsReachingPatch(search.corpus());
     }
 
     /**
@@ -137,19 +138,20 @@ public final class KernelSearch {
      */
     public void explore(ExploreRequest request, ChangeResults.Policy policy) {
         List<StartState> starts = request.starts(setup.validStarts(), new Dice(seed));
-        List<State> noKnownCalls = List.of();
+        List<State> noFirstTransitions = List.of();
         SearchPlan plan = new SearchPlan(
                 new Corpus(setup.kernels(), /* indexing= */ false),
                 starts,
-                noKnownCalls,
+                noFirstTransitions,
                 /* counterexamples= */ List.of(),
                 new Dice(seed));
-        Search search = setup.open(plan, plan.forExplore(request.depth()), START_ALL_THREADS_AT_ONCE);
+        // forExplore() lists the generators of tests, and open() starts the engine that runs their tests.
+        Search search = setup.open(plan, plan.forExplore(request.depth()), NO_SINGLE_THREADED_STEPS);
         Triage triage = new Triage(run, /* failFast= */ true);
         SearchDriver driver = new SearchDriver(run, triage, /* needsMoreCoverage= */ executed -> false);
         beginSearchStage();
-        Comparison comparison = driver.runToEnd(search, SearchBudget.UNLIMITED);
-        new SearchReporter(run, search, triage, comparison).report(seed, request.depth(), policy);
+        Comparison baseDiff = driver.runToEnd(search, SearchBudget.UNLIMITED);
+        new SearchReporter(run, search, triage, baseDiff).report(seed, request.depth(), policy);
     }
 
     /**
@@ -167,8 +169,8 @@ public final class KernelSearch {
     private void reportSkippedStrategies(Set<Strategy> chosen) {
         for (Strategy strategy : Strategy.values()) {
             if (!chosen.contains(strategy)) {
-                // A strategy may run although it was not chosen. Races, for example, start from the transitions that
-                // the directed strategy finds, so choosing races also runs that strategy.
+                // A strategy that was not chosen is reported as skipped, even if it runs to supply another strategy.
+                // For example, races start from the transitions that the strategy "directed" finds.
                 String remark = SearchPlan.isRunInCheck(strategy, chosen) ? "; it only finds calls for the others" : "";
                 run.summary().note(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
                 run.summary().addCaveat("only some strategies ran");
@@ -183,10 +185,10 @@ public final class KernelSearch {
     }
 
     /**
-     * The calls that ran changed code and also did something that no earlier call had done, such as running further
-     * kernel code. The calls that the corpus ranks as most valuable come first.
+     * The transitions that ran changed code and also did something new, such as running further kernel code. The
+     * transitions that the corpus ranks as most valuable come first.
      */
-    private static List<State> callsReachingPatch(Corpus corpus) {
+    private static List<State> transitionsReachingPatch(Corpus corpus) {
         return corpus.novelTransitions().stream()
                 .sorted(Comparator.comparingInt(Corpus.NovelTransition::rank))
                 .map(Corpus.NovelTransition::transition)

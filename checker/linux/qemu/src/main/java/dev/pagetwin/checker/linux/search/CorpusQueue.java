@@ -17,10 +17,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Chooses the earlier test from which a test generator ({@link Source}) derives its next test, like the seed queue of
  * a fuzzer. Each generator has a queue of its own.
  *
- * <p>A test is a {@link Transition}: one system call, made in one state of memory. The queue draws on the transitions
- * that have found something new ({@link Corpus#novelTransitions}). It leaves out those whose call has not come near
- * enough to the code that the patch changes. Each time the queue returns a transition, that transition has had a
- * <em>turn</em>.
+ * <p>A test is a {@link Transition}. Its program sets up a start state of memory, may make some preparing calls, and
+ * then makes the tested system call. The queue draws on the transitions that have found something new
+ * ({@link Corpus#novelTransitions}). It leaves out those whose tested call has not come near enough to the code that
+ * the patch changes. Each time the queue returns a transition, that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
@@ -35,7 +35,7 @@ public final class CorpusQueue {
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
-    /** A penalty of 1 for each earlier call, which adds two points to the {@link Transition#complexity}. */
+    /** The divisor that turns a {@link Transition#complexity} into a penalty. */
     private static final int COMPLEXITY_POINTS_PER_PENALTY = 2;
 
     /** The penalty for a program whose results the specification leaves undefined, so that they cannot be checked. */
@@ -134,7 +134,7 @@ public final class CorpusQueue {
     }
 
     /**
-     * Takes up to {@code count} transitions whose initial states of memory agree in one property ({@link Dimension}).
+     * Takes up to {@code count} transitions whose start states agree in one property ({@link Dimension}).
      * For example, with the dimension "folio" they all have the same folio size.
      */
     public List<Transition> nextWithSameValueOf(int count, String dimension) {
@@ -142,6 +142,7 @@ public final class CorpusQueue {
         if (first == null) {
             return List.of();
         }
+        // from() is all that precedes the tested call: the start state, and the preparing calls.
         Dimension.Value value = first.from().start().get(dimension);
         List<Transition> taken = new ArrayList<>(List.of(first));
         Predicate<Transition> hasSameValue =
@@ -185,8 +186,8 @@ public final class CorpusQueue {
 
     /**
      * Returns the members of the group that has had the fewest turns, among the groups within the distance
-     * {@code limit}. The distance of a group is taken from its oldest member. If there is no such group, all candidates
-     * are returned.
+     * {@code limit}. As an approximation, the distance of a group is that of its oldest member. If there is no such
+     * group, all candidates are returned.
      */
     private List<Candidate> leastServedGroup(Distance limit) {
         List<Candidate> leastServed = candidates;
@@ -239,11 +240,13 @@ public final class CorpusQueue {
      *   <li>each point of the transition's {@link Corpus.NovelTransition#rank}, which is 0 for the most novel
      *       transitions;
      *   <li>each turn that the candidate has had;
-     *   <li>each call that precedes the tested call;
-     *   <li>every two properties of the initial state of memory that differ from the default;
+     *   <li>every two points of complexity. A preparing call counts two points, and a property of the start state that
+     *       differs from the default counts one;
      *   <li>each doubling of the cost of its program;
      *   <li>each doubling of the turns that its type of call has had.
      * </ul>
+     *
+     * <p>Finally, the penalty rises if the results cannot be checked, and falls if the patch changes the behaviour.
      */
     private int penalty(Candidate candidate) {
         Transition transition = candidate.novel.transition();
@@ -259,6 +262,7 @@ public final class CorpusQueue {
         if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;
         }
+        // differs() tells whether the kernel without the patch behaves differently.
         if (transition.reach().differs()) {
             penalty += PENALTY_IF_BASE_DIFFERS;
         }

@@ -195,6 +195,7 @@ public final class TrackingHooks extends MteSwapTags {
         recordPte(mm, va, PteCodec.NONE);
     }
 
+    /** A swap-in has installed a present PTE. This hook comes after {@link #setPte}, so it only checks. */
     @Override
     public void doSwapPage(int mm, int va, long newPte, int slot, int pfn) {
         requireMapped(mm, va, newPte, pfn);
@@ -220,11 +221,13 @@ public final class TrackingHooks extends MteSwapTags {
         readFromDevice.clear(slot, slot + env().folioPages(pfn));
     }
 
+    /** A slot is read from the swap device, with or without the swap cache. */
     @Override
     public void swapSlotRead(int slot) {
         readFromDevice.set(slot);
     }
 
+    /** A slot's page has been read into the swap cache. This hook comes after {@link #swapSlotRead}. */
     @Override
     public void swapCacheRead(int slot, int pfn) {
         requireThat(
@@ -303,8 +306,9 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /**
-     * If the parent's page is pinned, fork gives the child an exclusive copy, and need not call {@link #copyPte}. This
-     * must be noted at once: the copy may be swapped out before the fork ends, and could then not be recognised.
+     * If the parent's page is pinned, fork gives the child an exclusive copy, and need not call {@link #copyPte}. So
+     * each PTE of an exclusive page is excused. This cannot wait until the fork ends, since the copy may be swapped out
+     * by then.
      */
     private void excusePinnedPageFromCopyPte(Machine spec, int pteIndex, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {

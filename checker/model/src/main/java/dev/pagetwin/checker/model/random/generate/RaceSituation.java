@@ -14,7 +14,8 @@ import java.util.function.Predicate;
  *
  * <p>Each component of this record is a parameter of the test. There are too many situations to run them all, so
  * {@link #coveringAllPairs} picks a few by pairwise testing: any two values of different parameters, such as shmem and
- * a synchronous device, occur together in some picked situation.
+ * a synchronous device, occur together in some picked situation. A situation with an {@link Obstacle} counts only for
+ * the pairs that include the obstacle.
  *
  * <p>A situation also builds its machine, in {@link #bounds}. {@link RaceStartStates} builds the states of that machine
  * in which races begin.
@@ -199,6 +200,7 @@ record RaceSituation(
         // Half of the addresses stay free as the target of mremap.
         int addresses = 2 * mappedPages;
         int shmemFilePages = memory == Memory.SHMEM ? mappedPages : 0;
+        // A page has one tag granule, which holds one of 16 tags. The page's data is one of 2 values.
         Bounds bounds = new Bounds(
                         processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
@@ -281,8 +283,9 @@ record RaceSituation(
         }
 
         /**
-         * The properties that decide which path the generic mm code takes, such as shmem or private memory. Empty if
-         * there is an obstacle, because the code then gives up early on every path.
+         * The properties that decide which path the generic mm code takes, such as shmem or private memory. Apart from
+         * the pairs, the tests also cover these properties for each interrupted activity. Empty if there is an
+         * obstacle, because the code then gives up early on every path.
          */
         List<Object> valuesThatSelectCodePaths() {
             if (situation.hasObstacle()) {

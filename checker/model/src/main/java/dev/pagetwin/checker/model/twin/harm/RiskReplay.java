@@ -19,9 +19,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replays a failed run, and finds harm that has not happened yet but could follow from its last step. An example is the
- * loss of a page that is wrongly marked clean. This class itself detects only an endless retry. For all other risks it
- * passes the states around the last step to {@link RiskFinder}.
+ * Replays a failed run, and finds a <em>risk</em>: a {@link Harm} that has not happened yet but could follow from the
+ * last step. An example is the loss of a page that is wrongly marked clean. This class itself detects only an endless
+ * retry. For all other risks it passes the states around the last step to {@link RiskFinder}.
+ *
+ * <p>The replay takes each step on two <em>sides</em>, the specification and the implementation. A {@link Twin} holds
+ * both sides. Its {@code machine()} and {@code result()} are the specification's state and latest result.
  */
 public final class RiskReplay {
     /** The text of the result that asks for a retry. */
@@ -30,8 +33,8 @@ public final class RiskReplay {
     private RiskReplay() {}
 
     /**
-     * The risk that the last step leaves. Returns null if there is none, if the implementation crashes, or if the two
-     * sides do not first differ at the last step.
+     * The risk that the last step leaves, or null if there is none. The two sides must agree before the last step and
+     * differ in that step, without a crash. Otherwise the result is null too.
      *
      * @param bounds the size of the machine
      * @param design the implementation's code for managing tags
@@ -40,12 +43,12 @@ public final class RiskReplay {
     public static @Nullable Harm findRisk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = RunPastDivergence.startReplay(bounds, design, compare, ops.size());
         Twin twin = run.twin();
-        StoreHistory stores = new StoreHistory();
+        StoreHistory userStores = new StoreHistory();
         List<Machine> statesBeforeSteps = new ArrayList<>();
         for (Op op : ops) {
             statesBeforeSteps.add(twin.machine());
             run.take(op);
-            stores.add(op, twin.result());
+            userStores.add(op, twin.result());
         }
         Divergence divergence = run.divergence();
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
@@ -55,6 +58,7 @@ public final class RiskReplay {
         String implResult = divergence.implResultOrElse(specResult);
         Implementation impl = twin.implementation();
         try {
+            // readState() takes from its argument the details that only the specification records.
             Machine implState = impl.readState(twin.machine());
             boolean retriesWrongly = implResult.equals(AGAIN) && !specResult.equals(AGAIN);
             if (retriesWrongly && isBackInEarlierState(impl, statesBeforeSteps)) {
@@ -65,8 +69,9 @@ public final class RiskReplay {
                     && twin.result() instanceof Result.Failed;
             boolean sameResult = implResult.equals(specResult) || bothFailed;
             Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
+            // The accounting is the implementation's reference counts and leaked tags.
             return RiskFinder.findRisk(
-                    beforeLastStep, twin.machine(), implState, impl.readAccounting(implState), stores, sameResult);
+                    beforeLastStep, twin.machine(), implState, impl.readAccounting(implState), userStores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate. The call rethrows e if it is a problem of pagetwin itself.
             CaughtExceptions.findRealFailure(e);
@@ -74,8 +79,9 @@ public final class RiskReplay {
         }
     }
 
+    /** Whether the implementation's current state equals one of the earlier states. */
     private static boolean isBackInEarlierState(Implementation impl, List<Machine> earlierStates) {
-        // readState() copies from its argument what only the specification records, so that part always matches.
+        // readState(earlier) is the current state. Only the details that the implementation lacks come from "earlier".
         return earlierStates.stream()
                 .anyMatch(earlier -> impl.readState(earlier).equals(earlier));
     }

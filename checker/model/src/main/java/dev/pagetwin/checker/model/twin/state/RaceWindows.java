@@ -16,7 +16,8 @@ import java.util.Set;
 
 /**
  * Lists the races that are worth trying with the step that has just run. A search then repeats the step with each of
- * them. In a race ({@link PteRace}), another CPU uses a PTE in the middle of the step. There are two kinds of race:
+ * them. In a race ({@link PteRace}), another CPU uses a PTE in the middle of the step, such as in the window between
+ * two of the step's writes. There are two kinds of race:
  *
  * <ul>
  *   <li>The other CPU loads from or stores to the page. That matters only if hardware then sets the young or dirty bit.
@@ -53,6 +54,7 @@ public final class RaceWindows {
         Set<PteRace> races = new LinkedHashSet<>();
         int blockOfPreviousWrite = NO_BLOCK;
         for (EventLog.PteWrite write : writes) {
+            // The written PTE is judged by its value before the write, which is what a racing CPU would have seen.
             addRaces(write.mm(), write.va(), write.oldValue(), races);
             int block = PteAbstraction.blockKey(bounds, write.mm(), write.va());
             // A run of writes to one block would only add the same races again.

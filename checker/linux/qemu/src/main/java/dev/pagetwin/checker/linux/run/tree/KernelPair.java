@@ -28,9 +28,12 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel with a patch series and its base (the kernel without the series), booted together. {@link LinuxRun} uses a
- * pair to run a command, such as a search for failures, on the patched kernel. The base tells new failures from old
- * failures.
+ * A kernel with a patch series and its base (the kernel without the series), each in a QEMU guest. {@link LinuxRun}
+ * uses a pair to run a command, such as a search for failures, on the patched kernel. The base tells new failures from
+ * old failures.
+ *
+ * <p>A command gets a {@link KernelRun}, through which it tests the kernel and records what it finds. Afterwards,
+ * {@link Blame} looks for the changed code that causes each new failure.
  *
  * @param session the budget, settings and results of this round of testing
  * @param coverage maps the changed lines to instructions of the patched kernel
@@ -44,7 +47,7 @@ record KernelPair(
         VmConfig patchedVmConfig,
         Runner patched,
         @Nullable BaseKernel base) {
-    /** The share of the remaining progress bar that explaining the failures takes. */
+    /** When the command ends, {@link Blame} gets this fraction of what is left of the progress bar. */
     private static final double BLAME_PROGRESS = 0.9;
 
     /** Boots the base. The patched kernel boots when it is first used. */
@@ -54,8 +57,8 @@ record KernelPair(
     }
 
     /**
-     * Like {@link #boot}, but also boots the guests for the first two threads of a search in the background. Until the
-     * search starts, the other threads are idle, so this takes no time from them.
+     * Like {@link #boot}, but also boots the guests for the first two threads of a search in the background. The
+     * search has not started yet, so these boots do not slow it down.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         boolean searchesOnCluster = session.settings().cluster() != null;
@@ -77,9 +80,9 @@ record KernelPair(
 
     /** The guest of the patched kernel, set up to record which changed instructions and branches run. */
     private static VmConfig patchedVm(Session session, PatchCoverage coverage) {
-        BitSet changedCode = (BitSet) coverage.instructionsToAimAt().clone();
-        changedCode.or(coverage.changedBranches(session.kernels().sourceLookup()));
-        return session.vm(session.kernels().patched()).withChangedCode(changedCode);
+        BitSet watchedCode = (BitSet) coverage.instructionsToAimAt().clone();
+        watchedCode.or(coverage.changedBranches(session.kernels().sourceLookup()));
+        return session.vm(session.kernels().patched()).withChangedCode(watchedCode);
     }
 
     KernelPair withBudget(Budget budget) {
@@ -98,17 +101,18 @@ record KernelPair(
         }
         OverallProgress.beginStage(session.context(), BLAME_PROGRESS);
         // Copy the coverage first. Blame runs the failing programs again, and those runs must not count as coverage.
-        BitSet executed = (BitSet) patched.coverage().clone();
-        List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
+        BitSet ranOnPatched = (BitSet) patched.coverage().clone();
+        List<TestResult> tests = new ArrayList<>(new Blame(this, ranOnPatched).explain(run));
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
+            // Nothing was tested, so add the verdict INCONCLUSIVE.
             tests.add(VerdictTable.judge(new OnlySkips()));
         }
         if (run == null) {
-            return SeriesResults.NONE.withTests(tests).plusRanOnPatched(executed);
+            return SeriesResults.NONE.withTests(tests).plusRanOnPatched(ranOnPatched);
         }
         return new SeriesResults(
                 tests,
-                executed,
+                ranOnPatched,
                 run.ranOnBase(),
                 run.samplePrograms(),
                 run.callsReachingPatch(),
@@ -118,18 +122,18 @@ record KernelPair(
     /**
      * Searches for failures in the changed code, and records in {@code run} the calls that reached it.
      *
-     * @param indexing the budgets for the index, a record of which calls reach each function of the base; null to
-     *     search without an index
+     * @param indexing the budgets for building the index; null to search without an index. The index is a table of
+     *     which calls reach each function of the base
      * @param earlier the results of earlier searches. The lines that they have covered count when this search decides
      *     whether to go on beyond its budget
-     * @param firstCalls calls that are known to reach the changed code, which the search makes first. A {@link State}
-     *     is a list of calls, such as "swapped out; fork", and its last call is the one meant
+     * @param firstCalls calls that are known to reach the changed code, which the search makes first. Each call is
+     *     given as the {@link State} that it leads to: "folio=pmd; fork" stands for a fork with a PMD-sized folio
      */
     void search(
             KernelRun run, KernelSearch.@Nullable Indexing indexing, SeriesResults earlier, List<State> firstCalls) {
         reportIfRequiredBaseIsMissing();
         Predicate<BitSet> needsMoreCoverage = executed -> needsMoreCoverage(earlier.plusRanOnPatched(executed));
-        KernelSearch.TreeInputs tree = new KernelSearch.TreeInputs(
+        KernelSearch.TreeInputs sourceTreeInputs = new KernelSearch.TreeInputs(
                 session.kernels(),
                 indexing,
                 this::baseFeatures,
@@ -137,7 +141,8 @@ record KernelPair(
                 needsMoreCoverage,
                 firstCalls,
                 coverage.changedFunctions());
-        run.callsReachingPatch().addAll(new KernelSearch(run).check(tree));
+        // check() runs the whole search, and returns the calls that reached the changed code.
+        run.callsReachingPatch().addAll(new KernelSearch(run).check(sourceTreeInputs));
     }
 
     /** Runs the search of the command {@code explore}. */
@@ -183,7 +188,10 @@ record KernelPair(
         }
     }
 
-    /** How a search reports differences in behaviour between the two kernels. */
+    /**
+     * How a search reports differences in behaviour between the two kernels. {@link ChangeBlame} has the series
+     * bisected, to name the patch that causes a difference.
+     */
     private ChangeResults.Policy changePolicy() {
         boolean failsOnAnyDifference = session.request().noFunctionalChange();
         return new ChangeResults.Policy(failsOnAnyDifference, new ChangeBlame(this)::registerForBisection);
@@ -194,7 +202,7 @@ record KernelPair(
         return base == null ? patchedFeatures : base.features(patchedFeatures, session.summary());
     }
 
-    /** What the user's tests need to know of these kernels. */
+    /** What the user's tests need to know of these kernels and of the source tree that they were built from. */
     UserTests.TreeContext treeContext(KernelRun run) {
         return new UserTests.TreeContext(session.kernels(), coverage, run.ranOnBase());
     }

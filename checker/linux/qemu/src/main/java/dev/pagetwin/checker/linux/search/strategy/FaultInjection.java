@@ -29,17 +29,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Creates the jobs that test the error paths of system calls. Each job, a {@link FailureSweep}, repeats one call with
  * each of its allocations failing in turn, or with SIGKILL at random moments.
  *
- * <p>The calls come from three places, in this order of preference:
+ * <p>The calls come from three places. The first always has priority. The other two share the remaining jobs.
  *
  * <ol>
- *   <li>Calls whose last job reached its limit before all allocations had failed. A further job continues from there.
+ *   <li>Calls with more allocations than one job may fail. A further job continues where the last job stopped.
  *   <li>Calls that are known to enter a function that the patch changes, if a failure is injected.
  *   <li>The {@link Corpus}, which holds the search's earlier tests. Such a test is a {@link Transition}: one call (a
  *       {@link Move}) in one state of memory. Each gets one job for each kind of {@link Injection}.
  * </ol>
  */
 public final class FaultInjection implements Source {
-    /** A job is not continued once its call has had this many failures in total. */
+    /** One job injects only a limited number of failures. Further jobs continue it until their total reaches this. */
     private static final int MAX_FAILURES_IF_CONTINUED = 160;
 
     /** The kinds of injected failure. The first job of a transition has the first kind, and so on. */
@@ -68,7 +68,10 @@ public final class FaultInjection implements Source {
     /** The calls of the corpus into which a failure can be injected. */
     private final CorpusQueue corpusCalls;
 
-    /** For each type of call, only the jobs in one state of memory are continued. This map holds that state. */
+    /**
+     * For each type of call, the state of memory of the first job that was continued. A job with that type of call in
+     * any other state is not continued.
+     */
     private final Map<CallType, State> continuedStateByCallType = new EnumMap<>(CallType.class);
 
     // Counts for the report.
@@ -79,9 +82,9 @@ public final class FaultInjection implements Source {
     /**
      * Creates the source.
      *
-     * @param knownStates states whose last call is known to enter a changed function. If that call needs no failure
-     *     to get there, the state is ignored. If it needs, say, the fifth allocation to fail, it gets an ordinary job,
-     *     in which all allocations fail in turn, from the first.
+     * @param knownStates the calls that are known to enter a changed function. A {@link State} is a start state and a
+     *     list of calls, and here its last call is meant. Only calls with an injected failure are used. Their jobs fail
+     *     each allocation in turn from the first, whichever allocation had failed originally
      */
     public FaultInjection(Corpus corpus, List<State> knownStates, Dice dice) {
         this.corpus = corpus;
@@ -105,6 +108,7 @@ public final class FaultInjection implements Source {
      * failure, if it is expected to return an error, or if its type is marked {@code NO_INJECTION}.
      */
     private static boolean allowsInjection(Transition transition) {
+        // call() is the move as it really ran, with addresses and all arguments.
         return transition.hasCallWithoutInjectedFailure()
                 && !transition.call().has(Arg.ERROR)
                 && !transition.move().has(CallRow.Flag.NO_INJECTION);
@@ -144,8 +148,9 @@ public final class FaultInjection implements Source {
     }
 
     /**
-     * Returns a state in which I/O can fail, which needs the value {@code io=fallible}. The state keeps its folio size,
-     * and changes as little as possible otherwise. If there is no such state, returns {@code state} itself.
+     * Returns a similar state in which I/O can fail. Its start state has the setting {@code io=fallible}, keeps the
+     * setting {@code folio} (the folio size), and changes as little as possible otherwise. If there is no such state,
+     * returns {@code state} itself.
      */
     private State withFallibleIo(State state) {
         List<Dimension.Value> wanted =
@@ -156,7 +161,7 @@ public final class FaultInjection implements Source {
 
     private Job newJob(State from, Move move) {
         // Normally the pages are swapped out and read back after each call, to check their contents. A search that only
-        // builds an index (of which calls reach which functions) uses the cheapest checks.
+        // builds an index (of which calls reach which functions) skips that for each call that runs no changed code.
         TransitionChecks checks =
                 corpus.buildsIndex() ? TransitionChecks.READ_BACK_IF_PATCH_RAN : TransitionChecks.READ_BACK;
         return new FailureSweep(from, move, dice.nextSeed(), checks);
@@ -176,7 +181,8 @@ public final class FaultInjection implements Source {
 
     /** Continues a job only while some changed code has not run, and in only one state for each type of call. */
     private void continueIfWorthwhile(FailureSweep job, int injectedNow) {
-        // A job's fail-nth is the number of allocations that earlier jobs have failed, and that it therefore skips.
+        // In a single call, FAIL_NTH says which allocation fails. In a job, it is the last allocation that earlier jobs
+        // have failed: a job with FAIL_NTH 24 starts at the 25th.
         int injectedEarlier = job.move().call().get(Arg.FAIL_NTH);
         int injectedInTotal = injectedEarlier + injectedNow;
         if (injectedNow > 0
@@ -193,8 +199,9 @@ public final class FaultInjection implements Source {
 
     private boolean someChangedCodeHasNotRun() {
         Code changedCode = corpus.kernels().patch().changed();
-        int piecesNotFullyRun = changedCode.countRunsNotCoveredBy(corpus.total().coverage());
-        return piecesNotFullyRun != 0;
+        // A "run" of Code is a piece of consecutive instructions. total() adds up the results of all jobs so far.
+        int piecesNotCovered = changedCode.countRunsNotCoveredBy(corpus.total().coverage());
+        return piecesNotCovered != 0;
     }
 
     /** Whether no job with the same type of call has been continued in another state. */
