@@ -254,7 +254,7 @@ public class SwapIn extends KernelPath {
             int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean allowWrite) {
         restore(slot, pfn, bypass);
         long newPte = k.mapping.swapInPte(mm, va, pfn);
-        // Some architectures restore the tags of the whole folio in the call above. Others use this hook for each PTE.
+        // Some architectures restore the tags of the whole folio in restore(). Others use this hook for each PTE.
         k.arch.restoreOne(mm, va, newPte, slot, pfn);
         install(mm, va, slot, pfn, allowWrite);
         swapFree(slot);

@@ -60,6 +60,7 @@ final class ChainsTarget implements MutationTarget {
             chain.run();
             return null;
         } catch (AssertionError e) {
+            // The chain lists the actions that have run, so its size is the number of the failing action.
             return "action " + chain.transformations().size();
         }
     }

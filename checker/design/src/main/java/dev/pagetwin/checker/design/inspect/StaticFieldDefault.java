@@ -6,14 +6,17 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a static field of a design (the implementation under test) holds if no test has set it.
- * {@link TestStaticsCheck} compares the field in a test's class loader with this default.
+ * What a static field of a design (the implementation under test) holds if no JUnit test has set it.
  *
- * <p>The default was read in other class loaders, and objects of classes from different loaders are never
- * {@code equals}. So values are compared by a {@link PortableHash} of their contents.
+ * <p>pagetwin reloads the design's classes in order to instrument them, which loses any value that a test has put in a
+ * static field. {@link TestStaticsCheck} detects such a value by comparing the test's field with this default.
+ *
+ * <p>The default comes from two other class loaders. In the first nothing has run, and in the second pagetwin has run
+ * the design. Objects of classes from different loaders are never {@code equals}, so values are compared by a
+ * {@link PortableHash} of their contents.
  */
 interface StaticFieldDefault {
-    /** Whether the field can have this value although the test has not set it. */
+    /** Whether the value counts as the default. If not, the test must have set the field. */
     boolean matches(@Nullable Object value);
 
     /**
@@ -41,13 +44,13 @@ interface StaticFieldDefault {
 
     /**
      * The default of a cache. A test fills the cache simply by running the design, and may thus add other keys than
-     * pagetwin's own run did. So only the keys that both caches have are compared.
+     * pagetwin's run of the design did. So only the keys that both caches have are compared.
      *
      * <p>A key that only the test's cache has is safe to ignore. If the reloaded design never looks that key up, its
-     * value does not matter. If it does, it adds an entry to a static map, and {@link StaticStateCheck} refuses any
-     * design that changes a static field.
+     * value does not matter. If the design looks it up later, the cache gains an entry. A separate check,
+     * {@link StaticStateCheck}, then refuses the design: once that check has seen a static field, it must not change.
      *
-     * @param knownEntries the {@link #entryHashes} of the cache after pagetwin's own run
+     * @param knownEntries the {@link #entryHashes} of the cache after pagetwin has run the design
      */
     record Cache(Map<Long, Long> knownEntries) implements StaticFieldDefault {
         @Override

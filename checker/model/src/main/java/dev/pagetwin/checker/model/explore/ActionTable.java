@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code fault va=v0} and {@code fault va=v1} are two operations of the same <em>kind</em>. The search engine knows an
  * operation only by its number, which is called its <em>action</em>.
  *
- * <p>The table also caches what the search needs to know about each operation in every state. All arrays are indexed by
+ * <p>The table also caches facts about each operation that do not depend on the state. All arrays are indexed by
  * action, and operations of one kind are adjacent.
  */
 final class ActionTable {
@@ -115,7 +115,7 @@ final class ActionTable {
         return Teardown.uses(ops[action]);
     }
 
-    /** The action's operation if it saves tags, and is told to let an allocation for them fail; otherwise null. */
+    /** Returns the action's operation if it saves tags with an injected allocation failure; otherwise null. */
     @Nullable
     SavesTags tagSaveWithInjectedFailure(int action) {
         if (ops[action] instanceof SavesTags save && save.tagalloc().injects()) {

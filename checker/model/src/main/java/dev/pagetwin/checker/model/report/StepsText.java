@@ -122,7 +122,7 @@ public final class StepsText {
         int first = steps.firstOfCall(number);
         boolean followsStepOfSameCall = previous != 0 && steps.firstOfCall(previous) == first;
         if (steps.continuesCall(number) && !followsStepOfSameCall) {
-            // The path is the operation's name up to the dot, such as "reclaim" in "reclaim.unmap".
+            // codePath() is the call's name: the operation's name up to the dot, such as "reclaim" in "reclaim.unmap".
             String callName = Ops.kindOf(steps.get(first).op()).codePath();
             lines.add(indent + callName + ", from step " + first + ", goes on:");
         }

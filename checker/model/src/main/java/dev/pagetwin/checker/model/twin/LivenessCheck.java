@@ -38,7 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       has freed nothing, stop: whatever is still allocated has leaked.
  * </ol>
  *
- * <p>A problem is returned as a {@link Stall}. The result depends only on the state. Not thread-safe.
+ * <p>Any problem, even a leak or an exception, is returned as a {@link Stall}. The result depends only on the state.
+ * Not thread-safe.
  *
  * @param <S> the type of a state: the specification's {@code Machine}, or a snapshot of an implementation
  */
@@ -52,7 +53,7 @@ public final class LivenessCheck<S extends Object> {
     /** The size at which {@link #knownGood} is emptied, to bound its memory. */
     private static final int MAX_KNOWN_GOOD = 1 << 16;
 
-    /** Takes a step from any state, on the side that is being checked. */
+    /** Takes a step from any state of the specification or the implementation, whichever is being checked. */
     private final Stepper<S> stepper;
 
     /** All steps that could continue some work on a machine of this size, in one state or another. */
@@ -108,7 +109,7 @@ public final class LivenessCheck<S extends Object> {
      */
     private @Nullable Stall tearDown(ReachedState<S> start, List<S> idleStates) {
         ReachedState<S> current = start;
-        long previousLeftToFree = Long.MAX_VALUE;
+        long previousDistanceToEnd = Long.MAX_VALUE;
         try {
             while (true) {
                 // Phase 1: finish the work in progress.
@@ -126,13 +127,14 @@ public final class LivenessCheck<S extends Object> {
                 // Phase 2: take one step of teardown.
                 Op next = Teardown.next(current.machine());
                 if (next == null) {
-                    return leakStall(current, /* pendingStep= */ null);
+                    // Teardown is complete. The result is null (success) unless something has leaked.
+                    return findLeak(current, /* pendingStep= */ null);
                 }
-                long leftToFree = RemainingWork.distanceToEndOfTeardown(current.machine());
-                if (leftToFree >= previousLeftToFree) {
-                    return leakStall(current, next);
+                long distanceToEnd = RemainingWork.distanceToEndOfTeardown(current.machine());
+                if (distanceToEnd >= previousDistanceToEnd) {
+                    return findLeak(current, next);
                 }
-                previousLeftToFree = leftToFree;
+                previousDistanceToEnd = distanceToEnd;
                 S after = tryStep(current, next).state();
                 current = current.followedBy(next, after, stepper.machine(after));
             }
@@ -154,7 +156,8 @@ public final class LivenessCheck<S extends Object> {
         seen.add(start.state());
         ReachedState<S> best = start;
         while (best.isBusy() && !open.isEmpty() && seen.size() <= MAX_STATES) {
-            // Each round tries one more step from the best state, which stays queued until it has no step left.
+            // Each round tries one more step from the head of the queue. That state remembers which steps were tried,
+            // and stays queued until none is left.
             ReachedState<S> from = open.element();
             Op step = from.advanceToNextUntriedStep(finishingSteps);
             if (step == null) {
@@ -181,18 +184,21 @@ public final class LivenessCheck<S extends Object> {
     }
 
     // ---- describing the problem
+    // A Stall describes its problem as a Difference: a subject, the expected outcome (in "spec", even if the
+    // specification itself is being checked), and the actual outcome (in "impl").
 
     /**
      * The stall for an exception that the implementation has thrown during the check.
      *
-     * @param stepsTaken the steps that the check has taken so far
+     * @param stepsTaken the steps that the check has completed, for the message. The stall's own list of steps, from
+     *     {@link #stepsOfLastAttempt}, ends with the step that was tried last
      */
     private Stall exceptionStall(Liveness broken, List<Op> stepsTaken, Throwable e) {
-        String place = appendSteps("next steps", stepsTaken);
+        String subject = appendSteps("next steps", stepsTaken);
         String outcome = ExceptionText.ABORTED_BY + ExceptionText.stableText(CaughtExceptions.findRealFailure(e));
         return new Stall(
                 broken,
-                new Difference(place, /* spec= */ "completed", /* impl= */ outcome),
+                new Difference(subject, /* spec= */ "completed", /* impl= */ outcome),
                 /* isProven= */ true,
                 stepsOfLastAttempt.get());
     }
@@ -216,8 +222,8 @@ public final class LivenessCheck<S extends Object> {
         String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
         String work = String.join(", ", Finishing.unfinished(stuck.machine()));
         String problem = (anyStepRuns ? "retried forever (" : "deadlocked (") + cause + ")";
-        String place = appendSteps(work, stuck.stepsFromStart());
-        Difference difference = new Difference(place, /* spec= */ "finished", /* impl= */ problem);
+        String subject = appendSteps(work, stuck.stepsFromStart());
+        Difference difference = new Difference(subject, /* spec= */ "finished", /* impl= */ problem);
         return new Stall(Liveness.CALLS_FINISH, difference, isProven, stuck.stepsFromStart());
     }
 
@@ -226,18 +232,19 @@ public final class LivenessCheck<S extends Object> {
      *
      * @param pendingStep the next step of a teardown that has stopped making progress; null if no step is left
      */
-    private @Nullable Stall leakStall(ReachedState<S> end, @Nullable Op pendingStep) {
+    private @Nullable Stall findLeak(ReachedState<S> end, @Nullable Op pendingStep) {
         List<String> left = new ArrayList<>(Teardown.allocated(end.machine()));
         // Saved tags are the copy of a swapped-out page's memory tags. They must be gone too.
         stepper.leakedTags(end.state()).forEach(tags -> left.add("saved tags (" + tags + ")"));
         if (pendingStep != null) {
+            // For example, "what munmap should free".
             left.add("what " + Ops.kindOf(pendingStep).name() + " should free");
         }
         if (left.isEmpty()) {
             return null;
         }
-        StatePath place = StatePath.named(appendSteps(StatePath.MEMORY_IN_USE, end.stepsFromStart()));
-        Difference difference = new Difference(place, /* spec= */ "none", /* impl= */ String.join(", ", left));
+        StatePath subject = StatePath.named(appendSteps(StatePath.MEMORY_IN_USE, end.stepsFromStart()));
+        Difference difference = new Difference(subject, /* spec= */ "none", /* impl= */ String.join(", ", left));
         return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, end.stepsFromStart());
     }
 

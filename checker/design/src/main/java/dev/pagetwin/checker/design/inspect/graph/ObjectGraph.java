@@ -49,7 +49,8 @@ public final class ObjectGraph {
      * An object that a walk has reached.
      *
      * @param path the route to the object, as in {@link Place}
-     * @param parent the node at the previous position on that path; null at the start of the walk
+     * @param parent the node whose path is this path without its last reference; null if the path is empty. In a linked
+     *     list, this need not be the object that refers to this one: see {@code childNode}
      */
     private record Node(
             Object object, String path, @Nullable Node parent) {}
@@ -75,6 +76,7 @@ public final class ObjectGraph {
         Map<Place, Integer> counts = new HashMap<>();
         Map<Place, Set<Object>> seenElements = new HashMap<>();
         walk(design, field, (place, object) -> {
+            // An object that cannot be a placeholder always counts. Any other counts once per place, or never if empty.
             if (!mayBePlaceholder(place, object) || addIfNewAndNotEmpty(place, object, seenElements)) {
                 counts.merge(place, 1, Integer::sum);
             }
@@ -82,12 +84,15 @@ public final class ObjectGraph {
         return counts;
     }
 
-    /** Any element may be, except a number: Java shares the boxes of small numbers, so their repeats mean nothing. */
+    /**
+     * Whether the object could be the filler of unused cells. Any element of an array or collection could, except a
+     * number. Java shares the boxes of small numbers, so the same box in several cells must count each time.
+     */
     private static boolean mayBePlaceholder(Place place, Object object) {
         return place.path().endsWith(".element") && !(object instanceof Number);
     }
 
-    /** Returns whether the element was added to those that were seen at its place. */
+    /** Records the element as seen at its place. Returns false if it is empty, or if it was seen there before. */
     private static boolean addIfNewAndNotEmpty(Place place, Object element, Map<Place, Set<Object>> seen) {
         return !isEmptyPlaceholder(element)
                 && seen.computeIfAbsent(place, key -> identitySet()).add(element);
@@ -124,8 +129,8 @@ public final class ObjectGraph {
     /**
      * Creates the node of a child. Its path is normally the parent's path plus the label. In a linked list or a tree,
      * paths would then grow without limit: {@code .head}, {@code .head.next}, {@code .head.next.next}. So if the child
-     * has the same class as an ancestor, the child takes that ancestor's path. All links of the list then have the path
-     * {@code .head}.
+     * has the same class as an ancestor, the child takes that ancestor's position: both its path and its parent. All
+     * links of the list then have the path {@code .head}.
      */
     private static Node childNode(Node parent, String label, Object child) {
         for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
@@ -136,7 +141,7 @@ public final class ObjectGraph {
         return new Node(child, parent.path() + "." + label, parent);
     }
 
-    /** Only objects with fields are links. Nested arrays and collections, such as a list of lists, are not. */
+    /** Whether the object can be a node of a linked list or tree: it has fields, and is no array or collection. */
     private static boolean canBeLink(Object object) {
         return !ReflectedClasses.fields(object.getClass()).isEmpty() && !(object instanceof Iterable);
     }

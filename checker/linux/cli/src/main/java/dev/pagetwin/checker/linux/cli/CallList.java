@@ -32,6 +32,7 @@ final class CallList {
             throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
         }
         Catalog calls = Catalog.ofItems(rows, CallList::callLines, CallJson::of);
+        // Append a heading, and below it the arguments that the calls have in common.
         calls.lines().add("every call but setup also takes");
         Arg.COMMON.forEach(arg -> calls.lines().addAll(Wrap.words("  ", argumentLine(arg))));
         return calls;

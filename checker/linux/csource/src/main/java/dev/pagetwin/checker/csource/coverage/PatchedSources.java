@@ -71,6 +71,7 @@ public final class PatchedSources {
             SourceFile before = parse(tree.resolve(name));
             SourceFile after = parse(copy);
             if (!before.words().equals(after.words())) {
+                // A function also counts as changed if a macro that it uses from this file has changed.
                 List<List<String>> oldFunctions =
                         before.functions().stream().map(before::wordsWithMacros).toList();
                 List<SourceFunction> changedFunctions = after.functions().stream()

@@ -10,7 +10,21 @@ import java.util.StringJoiner;
  * as a fork, an exec or a signal handler. Finally the thread returns the value that {@code show=} asks for.
  *
  * <p>For example, {@code mte.state tco=yes across=handler show=tco} must return 0, since a signal handler runs
- * with {@code PSTATE.TCO} clear.
+ * with {@code PSTATE.TCO} clear. When set, that bit turns tag checks off.
+ *
+ * <p>The values of {@code show=} are:
+ *
+ * <ul>
+ *   <li>{@code control}, {@code regset}: the settings, read with {@code PR_GET_TAGGED_ADDR_CTRL} or with ptrace
+ *   <li>{@code tco}: {@code PSTATE.TCO}
+ *   <li>{@code generated-tags}: the random tags that the thread generates
+ *   <li>{@code initial-tags}: whether the initial stack and data have {@code PROT_MTE}
+ *   <li>{@code hwcap}: whether {@code HWCAP2_MTE} is set
+ *   <li>{@code async-faults}: the number of signals for asynchronous tag check faults
+ *   <li>{@code preferred}, {@code boot-preferred}: the CPU's {@code mte_tcf_preferred}, now or at boot
+ * </ul>
+ *
+ * <p>Every argument is an int. {@code call.has(arg)} means that it is not at its default: for a flag, it is "yes".
  */
 final class MteStateResults {
     /** The positions of the fields in the argument of {@code PR_SET_TAGGED_ADDR_CTRL}. */
@@ -25,8 +39,9 @@ final class MteStateResults {
     /** Whether the other arguments of {@code mte.state} let it observe what its {@code show=} asks for. */
     static boolean isObservable(Call call) {
         return switch (call.valueText(Arg.SHOW)) {
-            // These two are tested only without an event. A tracer reads the ptrace register set before the event, and
-            // the CPU's preferred mode at boot does not depend on the thread.
+            // These two are tested only without an event.
+            // regset: the tracer reads the register set before the event.
+            // boot-preferred: the value does not depend on the thread.
             case "regset", "boot-preferred" -> !call.has(Arg.ACROSS);
             // Whether the initial stack and data have PROT_MTE can be tested only in a program that has just started.
             case "initial-tags" -> call.is(Arg.ACROSS, "exec");
@@ -40,7 +55,8 @@ final class MteStateResults {
     static long expected(Call call) {
         Call settings = settingsAfterEvent(call);
         return switch (call.valueText(Arg.SHOW)) {
-            // The settings, packed as in the argument of PR_SET_TAGGED_ADDR_CTRL.
+            // The settings, packed as in the argument of PR_SET_TAGGED_ADDR_CTRL. CHECKS is numbered like the TCF
+            // field: none = 0, sync = 1, async = 2, both = 3.
             case "control", "regset" ->
                 settings.get(Arg.ENABLE)
                         | settings.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
@@ -55,18 +71,19 @@ final class MteStateResults {
             // HWCAP2_MTE is set.
             case "hwcap" -> 1;
             // The thread stores through a wrong tag right before the event. It must get exactly one signal, unless
-            // PSTATE.TCO turns the check off. No other thread may get a signal.
+            // PSTATE.TCO is set at that time, hence "call" and not "settings". No other thread may get a signal.
             case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
-            // The CPU's mte_tcf_preferred: first as the call has set it, and then as it was at boot.
+            // The CPU's mte_tcf_preferred, as the call has set it.
             case "preferred" -> call.get(Arg.PREFERRED);
+            // The kernel's default for mte_tcf_preferred is async. parse() gives the number of that value.
             case "boot-preferred" -> Arg.PREFERRED.parse("async");
             default -> throw new IllegalArgumentException(call.toString());
         };
     }
 
     /**
-     * The thread's settings after the event. An exec resets them, and a signal handler runs with {@code PSTATE.TCO}
-     * clear.
+     * The thread's settings after the event, as the arguments of a {@link Call}. An exec resets them, and a signal
+     * handler runs with {@code PSTATE.TCO} clear.
      */
     static Call settingsAfterEvent(Call call) {
         return switch (call.valueText(Arg.ACROSS)) {
@@ -97,6 +114,7 @@ final class MteStateResults {
     /** Decodes the result of {@code PR_GET_TAGGED_ADDR_CTRL}. */
     private static String describeControl(long control) {
         StringJoiner parts = new StringJoiner(" + ").setEmptyValue("no settings");
+        // The largest include mask has all 16 bits set, so it selects the whole field.
         long includeBits = control & ((long) Arg.INCLUDE.max() << PR_MTE_TAG_SHIFT);
         BitSet flags = BitSet.valueOf(new long[] {control & ~includeBits});
         for (int bit : flags.stream().toArray()) {

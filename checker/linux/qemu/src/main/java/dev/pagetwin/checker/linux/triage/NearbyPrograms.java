@@ -157,10 +157,11 @@ final class NearbyPrograms {
      */
     private Call adapt(Call call, Range pages) {
         boolean alreadyForks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
+        // The default is node 0, and uses() is true if the program gives another value anywhere.
         boolean alreadyUsesNode1 = program.uses(Arg.NODE);
         int endOfProgramsPages = program.setup().get(Arg.PAGES);
         return AddressSpace.callOnRange(call, pages)
-                // The added call does not race, so it needs neither of a race's two delays.
+                // The added call does not race, so clear RACE and the two delays of a race, DELAY and RESUME.
                 .with(Arg.RACE, 0)
                 .with(Arg.DELAY, 0)
                 .with(Arg.RESUME, 0)

@@ -22,7 +22,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * may merely have exposed it. So {@link NearbyInquiry} asks this class whether the base shows the bug in a
  * <i>nearby</i> program: the original with one edit, such as an added call.
  *
- * <p>Here a program "fails" only if its failure has the original's title, such as {@code WARNING in unuse_pte}.
+ * <p>Except in {@link #baseCorruptsSamePage}, a program "fails" only if its failure has the same title as the
+ * original's, such as {@code WARNING in unuse_pte}.
+ *
+ * <p>A {@link Finding} holds a failure and the programs that lead to it: the failing program comes last, after any
+ * programs that must run first. So {@code withLastProgram} replaces just the failing program.
  */
 final class SameBugCheck {
     /** The failures in which a process reads wrong data or tags. */
@@ -33,14 +37,14 @@ final class SameBugCheck {
     private final Runner base;
     private final Runner patched;
 
-    /** The patched kernel's failure, with its program cut off after the failing call. */
-    private final Finding original;
+    /** The patched kernel's failure, with the original program cut off after the failing call. */
+    private final Finding finding;
 
     SameBugCheck(DisputedFailure disputed) {
         this.disputed = disputed;
         this.base = disputed.base();
         this.patched = disputed.patched();
-        this.original = disputed.trimmed();
+        this.finding = disputed.trimmed();
     }
 
     boolean baseHasBugIn(Program nearby) {
@@ -48,12 +52,19 @@ final class SameBugCheck {
     }
 
     /**
-     * The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
-     * bug. So the base must also need the same steps in order to fail. A step is one call, or calls that race.
+     * Whether the nearby program fails on the base for the same reason as the original on the patched kernel.
+     *
+     * <ol>
+     *   <li>The base must fail with the same title.
+     *   <li>For a memory leak, both kernels must leak as much in the nearby program as in the original failure.
+     *   <li>The base must fail again in a second run.
+     *   <li>The base must need the same steps in order to fail. A step is one call, or calls that race. Otherwise, an
+     *       added call that triggers an old bug all by itself would excuse a new bug.
+     * </ol>
      */
     private boolean baseFailsForSameReason(Program nearby) {
         return failsOnBase(nearby)
-                && disputed.patchAddsNoLeak(original.withLastProgram(nearby))
+                && disputed.patchAddsNoLeak(finding.withLastProgram(nearby))
                 && failsOnBaseWithFullLeakCheck(nearby)
                 && baseNeedsSameSteps(nearby);
     }
@@ -62,9 +73,12 @@ final class SameBugCheck {
         return failsOn(base, program);
     }
 
-    /** Confirms {@link #failsOnBase} with a second run. To save time, the first had a short leak check at most. */
+    /**
+     * Confirms {@link #failsOnBase} with a second run, in which {@code reproduceOn} does the full check for memory
+     * leaks. To save time, the first run had a short leak check at most.
+     */
     private boolean failsOnBaseWithFullLeakCheck(Program program) {
-        return original.withLastProgram(program).reproduceOn(base) != null;
+        return finding.withLastProgram(program).reproduceOn(base) != null;
     }
 
     /**
@@ -72,7 +86,7 @@ final class SameBugCheck {
      * only after a fork, and the base loses them with or without the fork. Then these are two bugs.
      */
     private boolean baseNeedsSameSteps(Program nearby) {
-        List<Step> steps = original.program().steps();
+        List<Step> steps = finding.program().steps();
         int disagreeingSteps = 0;
         for (Step step : steps) {
             if (baseFailsWithout(step, nearby) && patchedKernelNeeds(step)) {
@@ -81,7 +95,7 @@ final class SameBugCheck {
         }
         int agreeingSteps = steps.size() - disagreeingSteps;
         // If the title names a kernel function, as that of a crash does, that is strong evidence for the same bug.
-        boolean titleNamesFunction = original.failure().source().hasKernelStack();
+        boolean titleNamesFunction = finding.failure().source().hasKernelStack();
         return titleNamesFunction ? agreeingSteps > disagreeingSteps : disagreeingSteps == 0;
     }
 
@@ -90,7 +104,7 @@ final class SameBugCheck {
     }
 
     private boolean patchedKernelNeeds(Step step) {
-        return !failsOn(patched, without(original.program(), step));
+        return !failsOn(patched, without(finding.program(), step));
     }
 
     /** Returns a program without a step, and without the calls that are undefined once that step is gone. */
@@ -101,7 +115,7 @@ final class SameBugCheck {
     }
 
     private boolean failsOn(Runner kernel, Program program) {
-        Finding expected = original.withLastProgram(program);
+        Finding expected = finding.withLastProgram(program);
         Outcome outcome = expected.runOn(kernel, disputed.leakReadings());
         return expected.findIn(outcome) != null;
     }
@@ -114,18 +128,18 @@ final class SameBugCheck {
      *
      * <ul>
      *   <li>Normally the title is "lost tags".
-     *   <li>After {@code MADV_FREE}, zero tags mean that the kernel has discarded the page, which it may. But then the
-     *       data should be zero too. So the title is "wrong data".
+     *   <li>After {@code MADV_FREE}, the kernel may discard the page, which zeroes both tags and data. So the zero tags
+     *       are accepted, and zero data is expected. The page still has its old data, so the title is "wrong data".
      * </ul>
      */
     private boolean baseCorruptsSamePage(Program nearby) {
         boolean hasAddedCall =
-                nearby.calls().size() > original.program().calls().size();
-        Violation.Mismatch withPatch = corruptedValue(original.failure());
+                nearby.calls().size() > finding.program().calls().size();
+        Violation.Mismatch withPatch = corruptedValue(finding.failure());
         if (withPatch == null || hasAddedCall) {
             return false;
         }
-        Outcome outcome = original.withLastProgram(nearby).runOn(base, /* leakReadings= */ 0);
+        Outcome outcome = finding.withLastProgram(nearby).runOn(base, /* leakReadings= */ 0);
         Failure baseFailure = outcome.failure();
         // The failure may need other programs to run first, and the base may already have failed in one of those.
         boolean hasReachedNearby = outcome.program().equals(nearby);
@@ -135,7 +149,7 @@ final class SameBugCheck {
         Violation.Mismatch onBase = corruptedValue(baseFailure);
         return onBase != null
                 && absolutePage(nearby, baseFailure, onBase)
-                        == absolutePage(original.program(), original.failure(), withPatch);
+                        == absolutePage(finding.program(), finding.failure(), withPatch);
     }
 
     /** The wrong data or tag that a process has read; null for any other kind of failure. */
@@ -147,7 +161,7 @@ final class SameBugCheck {
     private static int absolutePage(Program program, Failure failure, Violation.Mismatch value) {
         // A failure counts calls from 1.
         Call read = program.calls().get(failure.call() - 1);
-        // A read of memory starts at page "va", and a read of a file at page "off". The unused argument is 0.
+        // Both "va" (for a read of memory) and "off" (for a read of a file) count pages. The unused one is 0.
         int firstPage = read.va() + read.get(Arg.OFF);
         return firstPage + value.page();
     }

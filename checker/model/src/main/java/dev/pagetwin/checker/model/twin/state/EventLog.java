@@ -68,7 +68,7 @@ public final class EventLog extends EventRecorder {
             events.add(event);
             if (ptes.usesContpte() && event instanceof HardwareEvent.PteWritten written && !isPmdWrite(written)) {
                 boolean isNewBlock = blocksSeen.add(PteAbstraction.blockKey(bounds, written.mm(), written.va()));
-                // The block of a process that has exited has no state.
+                // blockAround() returns null if the process has exited.
                 HardwareEvent blockState = isNewBlock ? ptes.blockAround(written) : null;
                 if (blockState != null) {
                     blockStates.add(blockState);
@@ -113,7 +113,8 @@ public final class EventLog extends EventRecorder {
         if (!ptes.usesContpte()) {
             return;
         }
-        // With contpte, decode() also reads the block around each written PTE. pteWrites() would allocate a list.
+        // With contpte, decode() also reads the block around each written PTE. This loop avoids pteWrites(), which
+        // would allocate a list.
         for (int at = 0; at < log.size(); at += EventCodec.EVENT_WORDS) {
             if (EventCodec.isPteWrite(log, at)) {
                 int mm = EventCodec.mmOfPteWrite(log, at);

@@ -80,6 +80,7 @@ public final class Translator {
         if (!bounds.regions().isEmpty()) {
             script.caveats.add("no tag storage reuse");
         }
+        // Give up if the kernel lacks a feature that the program needs.
         require(kernel.missingFeatureFor(script.program()), kernel);
         return script;
     }

@@ -26,10 +26,12 @@ final class DebugEntries {
     /** A code of 0 ends the list of abbreviations. Likewise, an ID of 0 ends the attributes of one abbreviation. */
     private static final int END_OF_LIST = 0;
 
-    /** The largest values of the one-byte and the two-byte form. */
+    /** The largest value of the one-byte form. */
     private static final int MAX_DATA1 = 0xff;
 
+    /** The largest value of the two-byte form. */
     private static final int MAX_DATA2 = 0xffff;
+
     /** The size of the header of a DWARF 5 compilation unit, after which its entries begin. */
     private static final int HEADER_BYTES = 12;
 

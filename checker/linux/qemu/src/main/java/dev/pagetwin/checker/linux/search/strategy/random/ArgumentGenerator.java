@@ -67,26 +67,31 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
             case VARY ->
                 shape.storesFewValues() ? arg.parse("no") : drawNamedValue(arg, "by-page", "by-page", "by-granule");
             case IO -> drawIoMode();
-            // Whether a userfaultfd call write-protects the pages.
+            // Whether a userfaultfd call write-protects the pages: 3 times in 4 for UFFD_PROTECT, otherwise 1 in 4.
             case WP -> flag(dice.timesOutOf(type == CallType.UFFD_PROTECT ? 3 : 1, 4));
-            // Whether a userfaultfd registration may replace one for write protection. Some kernels refuse that.
+            // Not random: set if the VMA is registered for userfaultfd write protection, and the kernel lets a new
+            // registration end that mode.
             case ENDS_WP -> flag(vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP));
             case ORDER -> drawFolioOrder(type);
-            // Whether smaller folio orders are enabled too. This keeps the setting with which the program began.
+            // Not random: whether the folio orders below ORDER are enabled too stays as in the program's setup.
             case SMALLER -> memory.setup().get(arg);
             // Whether the buffer that a call copies tags to or from is too short for the last page.
             case CUT -> flag(dice.oneIn(4));
             // The NUMA node, and the system call that migrates the pages to it.
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case VIA -> dice.weighted(/* move_pages */ 24, /* mbind */ 8, /* migrate_pages */ 1);
-            // Keep the defaults: migration may move shared pages too, and a report follows no particular page frame.
+            // Not random: the minimum is the default. For MOVE, it lets migration move shared pages too. For PFN, it
+            // names no page frame to inspect in place of an unmapped page.
             case MOVE, PFN -> arg.min();
             case SWAP -> drawSwapDevice();
             default -> drawUniformly(arg);
         };
     }
 
-    /** Draws whether a call asks for {@code PROT_MTE}. An mprotect does so a third as often as an mmap. */
+    /**
+     * Draws whether a call asks for {@code PROT_MTE}. If {@code shape.taggedInFour()} is 3, for example, 3 in 4 mmap
+     * calls do, and 3 in 12 mprotect calls.
+     */
     private boolean drawProtMte(boolean isMmap) {
         int outOf = isMmap ? 4 : 3 * 4;
         return dice.timesOutOf(shape.taggedInFour(), outOf);
@@ -108,7 +113,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
         return memory.isUnchecked() && !memory.usesHugetlb() && !mmap.has(Arg.MAP);
     }
 
-    /** Whether an mmap may map device memory. */
+    /** Whether an mmap may map device memory. Among other conditions, it must not be a plain anonymous mapping. */
     private boolean mayMapDevice(Call mmap) {
         return memory.isUnchecked()
                 && !memory.usesHugetlb()
@@ -164,7 +169,7 @@ record ArgumentGenerator(Memory memory, ProgramShape shape, Capabilities kernel,
         return dice.oneIn(10) ? 0 : drawUniformly(arg);
     }
 
-    /** Draws how a call reads or writes the file. Only a file on a disk has other modes than buffered I/O. */
+    /** Draws how a call reads or writes the file. Without {@link Arg#FILE}, it is a memfd, with buffered I/O only. */
     private int drawIoMode() {
         if (!memory.setup().has(Arg.FILE)) {
             return Arg.IO.parse("buffered");
