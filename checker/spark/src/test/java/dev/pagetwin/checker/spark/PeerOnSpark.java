@@ -28,9 +28,9 @@ final class PeerOnSpark {
         ProgressListener observer = progress -> max[0] = Math.max(max[0], progress.memory());
         try (SearchCluster cluster = new SparkEngine().connect(terms)) {
             SearchResult found = cluster.explore(source, observer);
-            System.out.println(
-                    source.model().name() + ": " + found.status() + " states=" + found.distinctStates() + " transitions="
-                            + found.transitions() + " levels=" + found.newStatesByDepth().size() + " bytes=" + max[0]);
+            System.out.println(source.model().name() + ": " + found.status() + " states=" + found.distinctStates()
+                    + " transitions=" + found.transitions() + " levels="
+                    + found.newStatesByDepth().size() + " bytes=" + max[0]);
         }
     }
 }

@@ -133,8 +133,7 @@ final class SameBugCheck {
      * </ul>
      */
     private boolean baseCorruptsSamePage(Program nearby) {
-        boolean hasAddedCall =
-                nearby.calls().size() > finding.program().calls().size();
+        boolean hasAddedCall = nearby.calls().size() > finding.program().calls().size();
         Violation.Mismatch withPatch = corruptedValue(finding.failure());
         if (withPatch == null || hasAddedCall) {
             return false;
