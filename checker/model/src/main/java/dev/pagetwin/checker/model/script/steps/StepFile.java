@@ -164,15 +164,19 @@ public final class StepFile {
                 break;
             }
             if (line instanceof WrittenStep step) {
-                StepCandidates candidates = candidatesByStep.get(step);
-                if (candidates == null) {
-                    throw new IllegalStateException("the constructor has found no candidates for " + step);
-                }
-                execution.take(step, candidates);
+                execution.take(step, candidatesOf(step));
             } else {
                 execution.finish();
             }
         }
         return execution.results();
+    }
+
+    private StepCandidates candidatesOf(WrittenStep step) {
+        StepCandidates candidates = candidatesByStep.get(step);
+        if (candidates == null) {
+            throw new IllegalStateException("the constructor has found no candidates for " + step);
+        }
+        return candidates;
     }
 }
