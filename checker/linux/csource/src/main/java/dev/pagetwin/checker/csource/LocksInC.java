@@ -82,7 +82,7 @@ final class LocksInC {
 
     /**
      * Whether a trylock finds its lock taken. No other task really runs. But a step of a test can ask for, say, its
-     * second trylock to fail, and {@link LockRules#isBusy} then pretends that another task holds that lock.
+     * second trylock to fail, and {@link LockRules} then pretends that another task holds that lock.
      */
     private boolean isHeldByAnotherTask(int address, LockAcquisition request) {
         return address != RCU_ADDRESS && rules.decideWhetherTrylockFails(request);
