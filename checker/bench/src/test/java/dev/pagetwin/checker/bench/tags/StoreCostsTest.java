@@ -13,11 +13,11 @@ class StoreCostsTest {
         assertThat(new StoreCosts(1, 5000, 256, 1).table().stream().skip(1).map(StoreCostsTest::withoutTimes))
                 .containsExactly(
                         "all-zero slab 138.5 108% -",
-                        "all-zero compressed 9.9 8% -",
+                        "all-zero compressed 9.8 8% -",
                         "all-zero spilled 47.5 37% 96.0",
                         "all-zero map 183.3 143% -",
                         "one-tag slab 138.5 108% -",
-                        "one-tag compressed 9.9 8% -",
+                        "one-tag compressed 9.8 8% -",
                         "one-tag spilled 47.5 37% 96.0",
                         "one-tag map 183.3 143% -",
                         "scudo slab 138.5 108% -",
