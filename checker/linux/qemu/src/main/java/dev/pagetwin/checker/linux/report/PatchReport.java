@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
-    /** The directories of an absolute path: {@code /home/me/} in {@code /home/me/fix.patch}. Never the whole path. */
+    /** The directories of an absolute path: {@code /a/b/} in {@code /a/b/fix.patch}. Never the whole path. */
     private static final String LEADING_DIRECTORIES = "^/(.*/)?(?=.)";
 
     /**

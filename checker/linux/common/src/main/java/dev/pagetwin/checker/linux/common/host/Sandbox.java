@@ -117,7 +117,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         line.addAll(ISOLATION_OPTIONS);
         SYSTEM_PATHS.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
         Path home = real(CacheRoot.userHome());
-        // A home such as /usr/home/ann would be visible as part of /usr, so cover it with an empty tmpfs. But some
+        // A home such as /usr/home/USER would be visible as part of /usr, so cover it with an empty tmpfs. But some
         // system accounts have a home such as /usr/sbin, and covering that would hide the system's programs.
         boolean isDeepInUsr = home.startsWith("/usr") && home.getNameCount() > 2;
         if (isDeepInUsr && Files.isDirectory(home)) {

@@ -10,7 +10,7 @@ import java.util.Optional;
  * The repositories from which the host's own apt downloads. This record finds Debian's mirror among them.
  *
  * @param text one line of {@code SUITE COMPONENT URL} for each repository, such as
- *     {@code bookworm-updates main http://deb.debian.org/debian}
+ *     {@code bookworm-updates main} and then the URL of a mirror
  */
 record AptSources(String text) {
     private static final String CODENAME = "bullseye|bookworm|trixie|forky|duke|sid";
