@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -111,6 +112,14 @@ class FuzzCorpusTest {
         assertThatThrownBy(() -> guard.take(new byte[] {1}))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("bytes of memory, at most 536870912");
+    }
+
+    @Test
+    void excessiveTimeIsACrash() {
+        Guard guard = new Guard(new Bad(), Duration.ofMillis(-1));
+        assertThatThrownBy(() -> guard.take(new byte[] {0}))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("ms, at most -1");
     }
 
     @Test

@@ -1,9 +1,13 @@
 package dev.pagetwin.checker.cli.fuzz;
 
+import java.time.Duration;
+
 /** Where Jazzer enters. The target's name is the property {@code pagetwin.fuzz}. */
 public final class Fuzzer {
     private static final FuzzTarget TARGET = FuzzTargets.named(System.getProperty("pagetwin.fuzz", ""));
-    private static final Guard GUARD = new Guard(TARGET);
+
+    /** All inputs are small, so one that takes seconds has found a slow algorithm. */
+    private static final Guard GUARD = new Guard(TARGET, Duration.ofSeconds(2));
 
     private Fuzzer() {}
 
