@@ -72,17 +72,17 @@ final class BudgetedSearch {
      * Prepares a search.
      *
      * @param search the search to run, which follows {@code schedule}
-     * @param testsUserDesign false if pagetwin's own implementation is tested
+     * @param checksChosenDesign false in pagetwin's self-test
      */
     BudgetedSearch(
             RunSchedule schedule,
             RandomSearch search,
-            boolean testsUserDesign,
+            boolean checksChosenDesign,
             KnownFailureLog knownFailures,
             RunContext context) {
         this.schedule = schedule;
         this.search = search;
-        this.untested = new SearchGaps(search, testsUserDesign);
+        this.untested = new SearchGaps(search, checksChosenDesign);
         this.knownFailures = knownFailures;
         this.context = context;
         this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), schedule.defaultSteps());

@@ -44,10 +44,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * for example, {@link Agreed} becomes a pass, and {@link Inapplicable} becomes a skip.
  */
 public final class CexFileReplayer {
-    /** The user's design; null to run each file on the design that it names. */
-    private final @Nullable Design userDesign;
+    /** The design that the user has chosen; null to run each file on the design that it names. */
+    private final @Nullable Design chosenDesign;
 
-    /** What is compared after each step on the user's design. */
+    /** What is compared after each step on the chosen design. */
     private final Compare compare;
 
     private final SeededBugReplayer seededBugs = new SeededBugReplayer();
@@ -61,15 +61,15 @@ public final class CexFileReplayer {
     /** The counterexamples that {@link #replayOnDesign} has run. {@link #showDesignOutput} runs them again. */
     private final List<Counterexample> replayedCounterexamples = new ArrayList<>();
 
-    public CexFileReplayer(@Nullable Design userDesign, Compare compare) {
-        this.userDesign = userDesign;
+    public CexFileReplayer(@Nullable Design chosenDesign, Compare compare) {
+        this.chosenDesign = chosenDesign;
         this.compare = compare;
     }
 
     /** Replays every file, even if some cannot be read. */
     static CexFileReplayer replayAll(
-            List<Path> files, @Nullable Design userDesign, Compare compare, RunContext context) {
-        CexFileReplayer replayer = new CexFileReplayer(userDesign, compare);
+            List<Path> files, @Nullable Design chosenDesign, Compare compare, RunContext context) {
+        CexFileReplayer replayer = new CexFileReplayer(chosenDesign, compare);
         for (Path file : files) {
             if (context.stop().shouldStop()) {
                 break;
@@ -97,7 +97,7 @@ public final class CexFileReplayer {
                         new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
             }
             CexFile file = input.parseSteps();
-            Design given = userDesign;
+            Design given = chosenDesign;
             return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
         } catch (BadInput e) {
             readErrors.addAll(e.lines());
@@ -176,7 +176,7 @@ public final class CexFileReplayer {
      * Runs the files' steps on the user's design again, and passes the design's own debug output on to standard error.
      */
     void showDesignOutput() {
-        Design design = userDesign;
+        Design design = chosenDesign;
         if (design == null) {
             return;
         }
@@ -213,8 +213,8 @@ public final class CexFileReplayer {
                 testsRun,
                 /* filesAsExpected= */ testsRun - problems.size(),
                 problems,
-                userDesign == null ? seededBugs.isReproducedById() : new LinkedHashMap<>(),
-                /* ranOnChosenDesign= */ userDesign != null,
+                chosenDesign == null ? seededBugs.isReproducedById() : new LinkedHashMap<>(),
+                /* ranOnChosenDesign= */ chosenDesign != null,
                 countSkipsByReason());
     }
 

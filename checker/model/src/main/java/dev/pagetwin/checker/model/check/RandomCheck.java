@@ -49,10 +49,10 @@ public final class RandomCheck {
     private static final int PERCENT_BEFORE_SUITE = 55;
     private static final int PERCENT_BEFORE_CORE = 95;
 
-    /** The user's design, or null for the self-test. */
-    private final @Nullable Design userDesign;
+    /** The design that the user has chosen, which may be a built-in one. Null for the self-test. */
+    private final @Nullable Design chosenDesign;
 
-    /** The design under test: {@link #userDesign}, or else the reference implementation. */
+    /** The design under test: {@link #chosenDesign}, or else the reference implementation. */
     private final Design design;
 
     /** What is compared after each step. */
@@ -89,9 +89,9 @@ public final class RandomCheck {
     }
 
     /** Creates a check that takes the known failures from the user's baseline file, which lists accepted failures. */
-    RandomCheck(@Nullable Design userDesign, Compare compare, Settings settings, RunContext context) {
+    RandomCheck(@Nullable Design chosenDesign, Compare compare, Settings settings, RunContext context) {
         this(
-                userDesign,
+                chosenDesign,
                 compare,
                 settings,
                 context,
@@ -100,15 +100,15 @@ public final class RandomCheck {
 
     /** @param isKnown selects the failures that the search continues past */
     public RandomCheck(
-            @Nullable Design userDesign,
+            @Nullable Design chosenDesign,
             Compare compare,
             Settings settings,
             RunContext context,
             Predicate<RandomSearch.FailingRun> isKnown) {
         this.isKnown = isKnown;
-        this.userDesign = userDesign;
+        this.chosenDesign = chosenDesign;
         this.compare = compare;
-        this.design = userDesign == null ? Designs.reference() : userDesign;
+        this.design = chosenDesign == null ? Designs.reference() : chosenDesign;
         this.settings = settings;
         this.context = context;
     }
@@ -126,7 +126,7 @@ public final class RandomCheck {
     /**
      * Runs all stages, under a {@link Watchdog} for endless loops.
      *
-     * @throws UnshrunkFailure if the reference implementation fails in a way that cannot be shrunk
+     * @throws UnshrunkFailure if the design under test fails in a way that cannot be shrunk
      */
     public RunResult run() {
         try {
@@ -138,7 +138,7 @@ public final class RandomCheck {
             }
             // Which of several threads gets stuck first is a matter of chance. Run again on a single thread, so that
             // the report is the same each time.
-            return new RandomCheck(userDesign, compare, settings, context.withThreads(1), isKnown).run();
+            return new RandomCheck(chosenDesign, compare, settings, context.withThreads(1), isKnown).run();
         }
     }
 
@@ -151,12 +151,12 @@ public final class RandomCheck {
 
         // Stage 5: the report.
         RandomCheckReporter reporter = new RandomCheckReporter(
-                design, /* isUserDesign= */ userDesign != null, settings, selectedPresets, context, startNanos);
+                design, /* checksChosenDesign= */ chosenDesign != null, settings, selectedPresets, context, startNanos);
         return reporter.result(findings, linesOfCaller);
     }
 
     private RandomCheckReporter.Findings runTests(RunSchedule schedule) {
-        boolean isFullSelfTest = userDesign == null && settings.presets().isEmpty();
+        boolean isFullSelfTest = chosenDesign == null && settings.presets().isEmpty();
         KnownFailureLog knownFailures = new KnownFailureLog(isKnown);
 
         // Stage 1: the files.
@@ -166,7 +166,7 @@ public final class RandomCheck {
         RandomSearch search = new RandomSearch(schedule, workers());
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
         BudgetedSearch budgeted = new BudgetedSearch(
-                schedule, search, /* testsUserDesign= */ userDesign != null, knownFailures, searchContext);
+                schedule, search, /* checksChosenDesign= */ chosenDesign != null, knownFailures, searchContext);
         RandomSearch.FailingRun found = budgeted.run();
         ShrunkFailure failure =
                 found == null ? null : ShrunkFailure.ofRandomSearch(schedule, found, knownFailures::isNew, context);
@@ -210,16 +210,16 @@ public final class RandomCheck {
 
     /**
      * Replays the counterexample files in the user's directory. Without a directory, the self-test replays pagetwin's
-     * own files, and each of them must reproduce its seeded bug.
+     * own files. A file that names a seeded bug must reproduce it, and any other file must pass.
      */
     private CexFileReplayer replayFiles() {
         Path directory = settings.counterexamples();
-        if (directory == null && userDesign == null) {
+        if (directory == null && chosenDesign == null) {
             directory = Counterexamples.directory();
         }
         CexFileReplayer replayer = CexFileReplayer.replayAll(
                 directory == null ? List.of() : CexFiles.listFilesBelow(directory),
-                userDesign,
+                chosenDesign,
                 compare,
                 stageContext(0, PERCENT_AFTER_FILES));
         if (!replayer.readErrors().isEmpty()) {

@@ -31,13 +31,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the JSON and the HTML page.
  *
  * @param design the implementation under test
- * @param isUserDesign false in pagetwin's self-test, which tests pagetwin's own reference implementation
+ * @param checksChosenDesign false in pagetwin's self-test, which tests pagetwin's own reference implementation
  * @param selectedPresets the presets (named machine configurations) that the user has asked for
  * @param startNanos the time at which the check began
  */
 record RandomCheckReporter(
         Design design,
-        boolean isUserDesign,
+        boolean checksChosenDesign,
         RandomCheck.Settings settings,
         List<Preset> selectedPresets,
         RunContext context,
@@ -66,7 +66,7 @@ record RandomCheckReporter(
     /** @param linesOfCaller gives the number of lines that the caller prints besides the summary */
     RunResult result(Findings findings, IntSupplier linesOfCaller) {
         List<TestResult> tests = testsOfStages(findings);
-        RandomCheckSummary summary = new RandomCheckSummary(design, isUserDesign, selectedPresets);
+        RandomCheckSummary summary = new RandomCheckSummary(design, checksChosenDesign, selectedPresets);
         ScheduleProgress progress =
                 findings.schedule().progressAfter(findings.search().runs());
         CheckReport report = buildReport(findings, summary, progress);
@@ -117,7 +117,7 @@ record RandomCheckReporter(
                 design.name(),
                 context.seed(),
                 findings.budgeted().describeBudget(),
-                isUserDesign ? withBugRuns(fileCounts, findings.schedule(), search) : fileCounts,
+                checksChosenDesign ? withBugRuns(fileCounts, findings.schedule(), search) : fileCounts,
                 // The machines of realistic size that the search has tested.
                 progress.describeStressRuns(),
                 // The small cases that the search has tested exhaustively.

@@ -21,10 +21,10 @@ import java.util.function.IntSupplier;
  * and the notes of the full report.
  *
  * @param design the implementation under test
- * @param isUserDesign false in pagetwin's self-test, which tests the reference implementation
+ * @param checksChosenDesign false in pagetwin's self-test, which tests the reference implementation
  * @param selectedPresets the named machine configurations that the user has selected
  */
-record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> selectedPresets) {
+record RandomCheckSummary(Design design, boolean checksChosenDesign, List<Preset> selectedPresets) {
     /** The lines above the verdict with {@code --verbose}. */
     List<String> verboseLines(CheckReport report) {
         List<String> lines = new ArrayList<>(CheckText.details(report));
@@ -46,7 +46,7 @@ record RandomCheckSummary(Design design, boolean isUserDesign, List<Preset> sele
         Set<String> skipReasons = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
         // Add the reasons why counterexample files were skipped, except in the self-test. The self-test skips only the
         // files that need a real kernel, and the summary already says that no kernel was tested.
-        if (isUserDesign) {
+        if (checksChosenDesign) {
             skipReasons.addAll(report.replayed().skippedByReason().keySet());
         }
         // monitorsForReview() names the broken hardware rules that are no failure, but need review.

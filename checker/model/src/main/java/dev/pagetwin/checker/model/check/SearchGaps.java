@@ -10,10 +10,10 @@ import java.util.List;
  * Tells what a random search should have tested, but has not tested yet. Such a <em>gap</em> is an operation that never
  * ran, or a required situation that never arose.
  *
- * @param testsUserDesign true if the user's design (a tag-saving scheme) is tested, and false for pagetwin's own
- *     implementation. A design can make some operations impossible, and those do not count as gaps
+ * @param checksChosenDesign false in pagetwin's self-test. A design that the user has chosen
+ *     can make some operations impossible, and those do not count as gaps
  */
-record SearchGaps(RandomSearch search, boolean testsUserDesign) {
+record SearchGaps(RandomSearch search, boolean checksChosenDesign) {
     /** Whether something required is missing, or a condition that the design expects to hold sometimes never held. */
     boolean hasGap() {
         return !requiredButMissing().isEmpty()
@@ -30,7 +30,7 @@ record SearchGaps(RandomSearch search, boolean testsUserDesign) {
 
     /** The names of the required operations that never ran, and of the required properties that never applied. */
     private List<String> requiredButMissing() {
-        return new UnreachedCoverage(search.rows(), search.coverage(), testsUserDesign).requiredButMissing();
+        return new UnreachedCoverage(search.rows(), search.coverage(), checksChosenDesign).requiredButMissing();
     }
 
     private static boolean enablesAny(Preset preset, List<String> operations) {
