@@ -138,7 +138,11 @@ public final class RandomCheck {
             }
             // Which of several threads gets stuck first is a matter of chance. Run again on a single thread, so that
             // the report is the same each time.
-            return new RandomCheck(chosenDesign, compare, settings, context.withThreads(1), isKnown).run();
+            RandomCheck retry = new RandomCheck(chosenDesign, compare, settings, context.withThreads(1), isKnown);
+            retry.leaveRoomFor(linesOfCaller);
+            RunResult result = retry.run();
+            reviewNotes = retry.reviewNotes();
+            return result;
         }
     }
 
