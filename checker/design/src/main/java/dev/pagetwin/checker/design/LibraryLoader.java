@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
+import dev.pagetwin.checker.design.guard.ClassOrigin;
 import java.net.URL;
 
 /**
@@ -16,7 +16,7 @@ final class LibraryLoader extends ClassLoader {
     private final DesignClassLoader designLoader;
 
     LibraryLoader(DesignClassLoader designLoader) {
-        super(CodeOrigin.LIBRARY_LOADER, designLoader);
+        super(ClassOrigin.LIBRARY_LOADER, designLoader);
         this.designLoader = designLoader;
     }
 

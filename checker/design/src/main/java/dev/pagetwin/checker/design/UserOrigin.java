@@ -3,12 +3,15 @@ package dev.pagetwin.checker.design;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.model.code.DesignOrigin;
+import dev.pagetwin.checker.model.code.SourceFileSearch;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Says where the code of a user's design (the implementation under test) comes from. Reports use this to find the
@@ -27,12 +30,21 @@ final class UserOrigin implements DesignOrigin {
     }
 
     @Override
-    public List<Path> classpath() {
-        return design.classpath();
+    public @Nullable Path findSource(String file) {
+        // A report names pagetwin's own files by their paths, and the design's files by their bare names.
+        if (file.contains("/")) {
+            return DesignOrigin.BUILT_IN.findSource(file);
+        }
+        for (Path directory : sourceDirectories()) {
+            if (Files.isRegularFile(directory.resolve(file))) {
+                return directory.resolve(file);
+            }
+        }
+        return SourceFileSearch.findNearClass(design.type(), design.classpath(), file);
     }
 
-    @Override
-    public List<Path> sourceDirectories() {
+    /** The directories from which the design was compiled; none if the user gave a compiled class. */
+    private List<Path> sourceDirectories() {
         DesignSource source = design.source();
         return source == null ? List.of() : source.directories();
     }

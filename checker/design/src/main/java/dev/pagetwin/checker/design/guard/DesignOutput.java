@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -57,7 +56,7 @@ public final class DesignOutput {
     }
 
     private static boolean isDesignRunning() {
-        return STACK.walk(frames -> frames.anyMatch(frame -> CodeOrigin.isInDesign(frame.getDeclaringClass())));
+        return STACK.walk(frames -> frames.anyMatch(frame -> ClassOrigin.isInDesign(frame.getDeclaringClass())));
     }
 
     /**

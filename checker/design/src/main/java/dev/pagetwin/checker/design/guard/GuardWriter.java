@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.objectweb.asm.ClassReader;
@@ -49,7 +48,7 @@ public final class GuardWriter extends ClassVisitor {
     private GuardWriter(ClassReader original, ClassWriter next, ClassLoader loader, Consumer<String> identityHashes) {
         super(Opcodes.ASM9, next);
         this.original = original;
-        this.inLibrary = CodeOrigin.LIBRARY_LOADER.equals(loader.getName());
+        this.inLibrary = ClassOrigin.loadsLibraries(loader);
         this.guards = new GuardFinder(loader);
         this.identityHashes = identityHashes;
         this.sourceFile = original.getClassName();

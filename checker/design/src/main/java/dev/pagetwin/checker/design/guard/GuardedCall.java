@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleInfo;
 import java.util.ArrayList;
@@ -66,11 +65,11 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
      */
     boolean isImplementedByUser() throws NoSuchMethodException {
         int kind = method.getReferenceKind();
-        if (CodeOrigin.isInDesign(method.getDeclaringClass())) {
+        if (ClassOrigin.isInDesign(method.getDeclaringClass())) {
             return true;
         }
         boolean isVirtual = kind == MethodHandleInfo.REF_invokeVirtual || kind == MethodHandleInfo.REF_invokeInterface;
-        if (!isVirtual || !CodeOrigin.isInDesign(receiver().getClass())) {
+        if (!isVirtual || !ClassOrigin.isInDesign(receiver().getClass())) {
             return false;
         }
         // The receiver's class is the user's. Find out whether the user overrides the method or only inherits it.
@@ -78,6 +77,6 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
                 .getClass()
                 .getMethod(method.getName(), method.getMethodType().parameterArray())
                 .getDeclaringClass();
-        return CodeOrigin.isInDesign(implementer);
+        return ClassOrigin.isInDesign(implementer);
     }
 }

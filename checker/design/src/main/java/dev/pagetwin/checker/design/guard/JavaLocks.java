@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.LockRules.LockAcquisition;
@@ -199,7 +198,7 @@ public final class JavaLocks implements StepGuard {
      */
     private static boolean isCalledByDesign() {
         long userFrames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.filter(frame -> CodeOrigin.isInDesign(frame.getDeclaringClass()))
+                .walk(frames -> frames.filter(frame -> ClassOrigin.isInDesign(frame.getDeclaringClass()))
                         .limit(2)
                         .count());
         return userFrames > 1;

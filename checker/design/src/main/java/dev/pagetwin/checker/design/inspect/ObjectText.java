@@ -2,9 +2,9 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.report.Text;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.design.inspect.graph.ObjectGraph;
 import dev.pagetwin.checker.design.inspect.graph.ReflectedClasses;
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
@@ -124,7 +124,7 @@ public final class ObjectText {
     static boolean isDescribedByFields(Object object) {
         // Find the nearest superclass that is not part of the design's code.
         Class<?> base = object.getClass();
-        while (base != null && CodeOrigin.isInDesign(base)) {
+        while (base != null && ClassOrigin.isInDesign(base)) {
             base = base.getSuperclass();
         }
         boolean isWrittenFromScratch = base == null || base == Object.class || Modifier.isAbstract(base.getModifiers());

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.trace;
 
+import dev.pagetwin.checker.design.guard.ClassOrigin;
 import dev.pagetwin.checker.model.code.TracedCall;
-import dev.pagetwin.checker.model.guard.CodeOrigin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -132,7 +132,7 @@ record CallSourceLocation(String text, boolean byUser) {
 
     /** Whether the user has written the class: it is the design's class, or one of the design's helper classes. */
     static boolean isUserClass(Class<?> type, Class<?> design) {
-        return type == design || CodeOrigin.isInDesign(type);
+        return type == design || ClassOrigin.isInDesign(type);
     }
 
     /** Formats a location such as {@code Pool.java:17}. A class file may lack the file's name or the line. */

@@ -20,14 +20,9 @@ public interface DesignOrigin {
         return List.of();
     }
 
-    /** The jars and directories from which the {@link #classes} were loaded. */
-    default List<Path> classpath() {
-        return List.of();
-    }
-
-    /** The directories that are known to hold the design's source files. */
-    default List<Path> sourceDirectories() {
-        return List.of();
+    /** Finds a source file that a report on the design names. Returns null if the file is not found. */
+    default @Nullable Path findSource(String file) {
+        return SourceFileSearch.findOwnFile(file);
     }
 
     /** The command-line arguments that load the design again, unquoted. Empty if no arguments are known to do so. */

@@ -69,4 +69,9 @@ public final class Designs {
     public static Compare defaultComparison(Design design) {
         return design == reference() ? Compare.STATE : Compare.REFINEMENT;
     }
+
+    /** Whether the design ships with pagetwin, either for users to choose or for pagetwin's own test suite. */
+    public static boolean isBuiltIn(Design design) {
+        return ALL.contains(design) || SuiteDesigns.contains(design);
+    }
 }

@@ -3,15 +3,12 @@ package dev.pagetwin.checker.model.guard;
 import dev.pagetwin.impl.Kernel;
 
 /**
- * Tells whose code a class or a stack frame is. A user's <em>design</em>, the code under test, is known by the name of
+ * Tells whose code a stack frame is. A user's <em>design</em>, the code under test, is known by the name of
  * its class loader. The <em>reference implementation</em>, pagetwin's own model kernel, is known by its package.
  */
 public final class CodeOrigin {
     /** The name of the class loader of a user's design. */
     public static final String DESIGN_LOADER = "design";
-
-    /** The name of the class loader of a design's libraries. A report names the design's line that called them. */
-    public static final String LIBRARY_LOADER = "design-library";
 
     private CodeOrigin() {}
 
@@ -20,12 +17,6 @@ public final class CodeOrigin {
         // A dynamic proxy may have the design's class loader, but the user has not written its code.
         return DESIGN_LOADER.equals(frame.getClassLoaderName())
                 && !frame.getClassName().startsWith("jdk.proxy");
-    }
-
-    /** Whether the class belongs to a user's design. */
-    public static boolean isInDesign(Class<?> type) {
-        ClassLoader loader = type.getClassLoader();
-        return loader != null && DESIGN_LOADER.equals(loader.getName());
     }
 
     /** Whether the frame is in the reference implementation. */

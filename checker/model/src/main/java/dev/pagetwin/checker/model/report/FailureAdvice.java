@@ -24,8 +24,8 @@ import java.util.List;
  * failed. The advice depends on where the bug is:
  *
  * <ul>
- *   <li>For a user's design, it names lines of that design, which {@link DesignEvidence} finds.
  *   <li>For a built-in design, it names pagetwin's source files that specify and implement the failing step.
+ *   <li>For another design whose calls can be traced, it names lines of that design ({@link DesignEvidence}).
  *   <li>For a <em>seeded bug</em>, which was planted on purpose, it gives only the command that replays the failure.
  * </ul>
  */
@@ -38,17 +38,15 @@ public final class FailureAdvice {
      */
     public static List<String> nextStepLines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
-        // A built-in design needs no arguments to be loaded. If the arguments for a user's design are not known, no
-        // branch below applies, because no replay command can be given.
-        boolean isReloadableUserDesign = !ReplayCommands.loadArguments(design).isEmpty();
-        if (isReloadableUserDesign) {
+        // If a design is not built in, and no arguments are known to load it, no replay command can be given.
+        if (!ReplayCommands.loadArguments(design).isEmpty()) {
             lines.add(replayLine(cex, design, file));
             // LockstepContract is a base class for tests, which replays the files in src/test/counterexamples.
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (isSeededBug(cex) || hasKnownBug(design)) {
             // The failure is expected, so it is not worth keeping as a test.
             lines.add(replayLine(cex, design, file));
-        } else if (isBuiltIn(design)) {
+        } else if (Designs.isBuiltIn(design)) {
             lines.add(replayLine(cex, design, file));
             lines.add("to keep it as a test: copy it to counterexamples/fixed");
         }
@@ -68,21 +66,21 @@ public final class FailureAdvice {
      */
     public static List<String> placesToLookAt(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
-        List<String> lines = new ArrayList<>();
-        // The advice for a user's design comes from recorded calls of its hooks (the methods that the kernel calls).
-        // So it needs a design whose calls can be traced.
-        boolean isTraceableUserDesign = design.probe().tracesCalls() && !isBuiltIn(design);
-        if (isTraceableUserDesign) {
-            lines.addAll(placesInUserDesign(failure, recording, design));
-        } else if (isBugInBuiltInDesign(cex, design)) {
-            lines.addAll(thrownAt(failure));
-            lines.add(
-                    "step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
+        if (Designs.isBuiltIn(design)) {
+            return isSeededBug(cex) ? List.of() : placesInImplementation(cex);
         }
+        return design.probe().tracesCalls() ? placesInHooks(failure, recording, design) : List.of();
+    }
+
+    /** The places in pagetwin's own implementation. */
+    private static List<String> placesInImplementation(Counterexample cex) {
+        List<String> lines = new ArrayList<>(thrownAt(cex.divergence()));
+        lines.add("step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
         return lines;
     }
 
-    private static List<String> placesInUserDesign(Divergence failure, RecordedRun recording, Design design) {
+    /** The places in the design's hooks, which are found from the recorded calls of those hooks. */
+    private static List<String> placesInHooks(Divergence failure, RecordedRun recording, Design design) {
         if (CrashPlace.isInDesign(failure)) {
             return thrownAt(failure);
         }
@@ -98,11 +96,6 @@ public final class FailureAdvice {
         return cex.bug() != null;
     }
 
-    /** Whether a built-in design has failed without a seeded bug. */
-    private static boolean isBugInBuiltInDesign(Counterexample cex, Design design) {
-        return !isSeededBug(cex) && isBuiltIn(design);
-    }
-
     /** The class of the failing operation. If a {@link Raced} wraps the operation, this is the class inside. */
     private static Class<?> lastOperation(Counterexample cex) {
         Op last = cex.ops().get(cex.ops().size() - 1);
@@ -114,7 +107,7 @@ public final class FailureAdvice {
      * architecture-specific code.
      */
     public static List<String> relatedFiles(Counterexample cex, Design design) {
-        if (!isBugInBuiltInDesign(cex, design)) {
+        if (isSeededBug(cex) || !Designs.isBuiltIn(design)) {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
@@ -135,11 +128,6 @@ public final class FailureAdvice {
             return List.of();
         }
         return List.of((place.isEndlessLoop() ? "stopped at " : "thrown at ") + place.location());
-    }
-
-    /** Whether the design ships with pagetwin, either for users to choose or for pagetwin's own test suite. */
-    static boolean isBuiltIn(Design design) {
-        return Designs.ALL.contains(design) || SuiteDesigns.contains(design);
     }
 
     /**

@@ -40,7 +40,7 @@ public final class ReplayCommands {
                     loadArguments.stream().map(ReplayCommands::shellQuoted).collect(Collectors.joining(" "));
             return command + (needsStrictOption(cex) ? " --strict " : " ") + options;
         }
-        boolean fileIdentifiesDesign = cex.bug() != null || (design != null && FailureAdvice.isBuiltIn(design));
+        boolean fileIdentifiesDesign = cex.bug() != null || (design != null && Designs.isBuiltIn(design));
         return fileIdentifiesDesign ? command : command + "  # add the options that choose " + cex.design();
     }
 
@@ -52,7 +52,7 @@ public final class ReplayCommands {
         String command = forCexFile(cex, design, file.equals("-") ? "FILE.steps" : file);
         // Two cases need no --design here. For a user's design, forCexFile has added the options. The reference
         // implementation (pagetwin's own) is the default.
-        if (!FailureAdvice.isBuiltIn(design) || design == Designs.reference()) {
+        if (!Designs.isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
         return command + (needsStrictOption(cex) ? " --strict" : "") + " --design " + shellQuoted(design.name());
@@ -63,7 +63,7 @@ public final class ReplayCommands {
      * it.
      */
     static List<String> loadArguments(Design design) {
-        return FailureAdvice.isBuiltIn(design) ? List.of() : design.origin().loadArguments();
+        return Designs.isBuiltIn(design) ? List.of() : design.origin().loadArguments();
     }
 
     /** Whether the failure was found by comparing whole states, which a replay must ask for with {@code --strict}. */

@@ -33,13 +33,12 @@ final class FailureReplay {
             }
         }
         RuntimeException notRepeated = design.exceptionForUnrepeatedFailure();
-        boolean isBuiltInDesign = notRepeated instanceof NotRepeated;
-        // The design of a user has an exception of its own, which explains the problem.
-        throw isBuiltInDesign ? bugOfPagetwin(design) : notRepeated;
+        // The default exception explains nothing, so the steps are reported in its place.
+        throw notRepeated instanceof NotRepeated ? unshrunkFailure(design) : notRepeated;
     }
 
-    /** Reports the failure of a built-in design that does not repeat, with the steps as they ran. */
-    private UnshrunkFailure bugOfPagetwin(Design design) {
+    /** Reports a failure that does not repeat, with the steps as they ran. */
+    private UnshrunkFailure unshrunkFailure(Design design) {
         List<Op> steps = probeFailed ? stepsAndProbes : twin.ops();
         Divergence failure = twin.divergence();
         if (failure == null) {

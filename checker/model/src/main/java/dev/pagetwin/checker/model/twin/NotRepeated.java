@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
-/** Steps that have failed on one of pagetwin's own designs do not fail again. */
+/** Steps that have failed do not fail again, and the design has no explanation for that. */
 public final class NotRepeated extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 

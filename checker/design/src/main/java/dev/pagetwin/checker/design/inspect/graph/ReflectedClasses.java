@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design.inspect.graph;
 
-import dev.pagetwin.checker.model.guard.CodeOrigin;
+import dev.pagetwin.checker.design.guard.ClassOrigin;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.AbstractCollection;
@@ -95,13 +95,11 @@ public final class ReflectedClasses {
 
     /** Whether the class belongs to a third-party library that the design uses. */
     public static boolean isLibrary(Class<?> type) {
-        ClassLoader loader = type.getClassLoader();
-        // pagetwin loads a design's libraries with a class loader of this name.
-        return loader != null && CodeOrigin.LIBRARY_LOADER.equals(loader.getName());
+        return ClassOrigin.loadsLibraries(type.getClassLoader());
     }
 
     /** Whether the class belongs to the user's design, and not to a library, pagetwin or the JDK. */
     public static boolean isUserClass(Class<?> type) {
-        return CodeOrigin.isInDesign(type);
+        return ClassOrigin.isInDesign(type);
     }
 }

@@ -94,7 +94,8 @@ final class SourceExcerpts {
 
     /** The lines to show of one file. {@code linkedLines} are the line numbers of the file's locations. */
     private Excerpt excerpt(String file, NavigableSet<Integer> linkedLines) {
-        Path path = SourceFileSearch.find(file, design == null ? DesignOrigin.BUILT_IN : design.origin());
+        DesignOrigin origin = design == null ? DesignOrigin.BUILT_IN : design.origin();
+        Path path = origin.findSource(file);
         if (path == null) {
             return Excerpt.unavailable(file, "Found no " + file + " near the class path or the working directory.");
         }

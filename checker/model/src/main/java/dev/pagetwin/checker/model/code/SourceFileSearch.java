@@ -1,6 +1,5 @@
-package dev.pagetwin.checker.model.report.html;
+package dev.pagetwin.checker.model.code;
 
-import dev.pagetwin.checker.model.code.DesignOrigin;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,15 +8,8 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Looks on the disk for a source file that a report names. The file is either one of pagetwin's own, or part of a
- * user's design (the implementation under test).
- *
- * <p>A user's file is known only by its bare name, from a stack frame, so its directory may have to be guessed. For
- * example, if the class path has {@code proj/target/classes} and the design is in the package {@code example}, one of
- * the guesses for {@code BySlot.java} is {@code proj/src/main/java/example/BySlot.java}.
- */
-final class SourceFileSearch {
+/** Looks on the disk for a source file that a report names. */
+public final class SourceFileSearch {
     /**
      * How many parent directories the search for a project's root tries. With Gradle, the class path has
      * {@code build/classes/java/main}, which is four levels below the root.
@@ -34,41 +26,31 @@ final class SourceFileSearch {
 
     private SourceFileSearch() {}
 
-    /**
-     * Returns the path of the file; null if it is not found.
-     *
-     * @param origin where the design has come from
-     */
-    static @Nullable Path find(String file, DesignOrigin origin) {
-        // Only a user's design has classes that were loaded at run time. Only pagetwin's own files have a '/'.
-        boolean isUsersFile = !origin.classes().isEmpty() && !file.contains("/");
-        return isUsersFile ? findUsersFile(file, origin) : findOwnFile(file);
-    }
-
-    private static @Nullable Path findOwnFile(String file) {
+    /** Finds one of pagetwin's own files by its path in a checkout. Returns null if there is no such checkout. */
+    static @Nullable Path findOwnFile(String file) {
         Path pagetwinRoot = Path.of(System.getProperty("pagetwin.root", ""));
         return findNear(List.of(pagetwinRoot, WORKING_DIRECTORY), Set.of(DEFAULT_PACKAGE), file);
     }
 
-    /** Tries the directories from which the design was compiled, and then guesses. */
-    private static @Nullable Path findUsersFile(String file, DesignOrigin origin) {
-        for (Path directory : origin.sourceDirectories()) {
-            if (Files.isRegularFile(directory.resolve(file))) {
-                return directory.resolve(file);
-            }
-        }
-        List<Path> startDirectories = new ArrayList<>(origin.classpath());
+    /**
+     * Guesses where a source file is, in the project that a class was built in. Returns null if no guess is right.
+     *
+     * <p>For example, if the class path has {@code proj/target/classes} and the class is in the package
+     * {@code example}, one guess for {@code BySlot.java} is {@code proj/src/main/java/example/BySlot.java}.
+     *
+     * @param file a file name without directories, as a stack frame has it
+     */
+    public static @Nullable Path findNearClass(Class<?> loaded, List<Path> classpath, String file) {
+        List<Path> startDirectories = new ArrayList<>(classpath);
         startDirectories.add(WORKING_DIRECTORY);
-        return findNear(startDirectories, packageDirectories(origin), file);
+        return findNear(startDirectories, packageDirectories(loaded), file);
     }
 
-    /** The packages of the design's classes and their superclasses, as directories such as "com/example". */
-    private static Set<String> packageDirectories(DesignOrigin origin) {
+    /** The packages of a class and its superclasses, as directories such as "com/example". */
+    private static Set<String> packageDirectories(Class<?> loaded) {
         Set<String> packages = new LinkedHashSet<>();
-        for (Class<?> loaded : origin.classes()) {
-            for (Class<?> type = loaded; type != null; type = type.getSuperclass()) {
-                packages.add(type.getPackageName().replace('.', '/'));
-            }
+        for (Class<?> type = loaded; type != null; type = type.getSuperclass()) {
+            packages.add(type.getPackageName().replace('.', '/'));
         }
         packages.add(DEFAULT_PACKAGE);
         return packages;
