@@ -90,7 +90,8 @@
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
     <excludedGroups>slow,tools,nightly,qemu,tree,browser</excludedGroups>
-    <!-- The default tests end before the optimising compiler pays. Long searches need it, with the options of checker/pagetwin. -->
+    <!-- The default tests end before the optimising compiler pays. Long searches need it, with the options of
+         checker/pagetwin. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.jit.long>-XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
       -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-RangeCheckElimination -XX:-LoopUnswitching -XX:-PartialPeelLoop</test.jit.long>
@@ -423,7 +424,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <!-- Java 24 and later would warn of JLine's native code and Kryo's use of Unsafe. Nearly all objects die young. -->
+            <!-- Java 24 and later would warn of JLine's native code and Kryo's use of Unsafe. Nearly all objects die
+                 young. -->
             <argLine>-Duser.language=en -Dfile.encoding=UTF-8 ${test.jit}
               --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow
               -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m ${test.huge-pages}</argLine>
@@ -595,7 +597,8 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds the slow tests, and the checks of nullness, format, style, javadoc and dependencies: mvn -B verify -Pfull -->
+      <!-- Adds the slow tests, and the checks of nullness, format, style, javadoc and dependencies:
+           mvn -B verify -Pfull -->
       <id>full</id>
       <activation>
         <property>
@@ -749,7 +752,8 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds the release archive, with sources, javadoc, man pages, the browsable specification and an SBOM: mvn -B verify -Prelease -->
+      <!-- Adds the release archive, with sources, javadoc, man pages, the browsable specification and an SBOM:
+           mvn -B verify -Prelease -->
       <id>release</id>
       <build>
         <plugins>

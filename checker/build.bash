@@ -5,7 +5,8 @@
 # After an edit within methods, javac compiles the edited packages into the jar. Any other change may affect classes
 # whose source is unchanged, so Maven rebuilds the changed modules and those that depend on them.
 
-# The launcher has its own copy of the jar, dated to the start of its build. It cannot tell which sources another one has.
+# The launcher has its own copy of the jar, dated to the start of its build. It cannot tell which sources another one
+# has.
 own=$root/target/launcher
 first_modules=(spec impl checker/{common,model,design,reviews,cli})
 linux_modules=(checker/linux/{common,litmus,csource,qemu,cli})
@@ -100,7 +101,8 @@ update_with_javac() {
 # A pagetwin that still runs keeps the old jar, and a source that was edited during the build is newer than this one.
 install_jar() { cp "$1" "$jar.new" && stamp "$jar.new" && mv -f "$jar.new" "$jar" && mv -f "$jar.new.inodes" "$jar.inodes"; }
 
-# has_changed STAMP PATH...: whether an input at or below one of the paths has changed since a Maven build, or none has run.
+# has_changed STAMP PATH...: whether an input at or below one of the paths has changed since a Maven build, or none has
+# run.
 has_changed() {
   local changed path
   [[ -f $1.inodes ]] || return 0

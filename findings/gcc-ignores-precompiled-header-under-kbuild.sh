@@ -1,5 +1,6 @@
 #!/bin/bash
-# gcc 12.2.0. kbuild passes another -DKBUILD_MODNAME to each file. A header names it only in a macro that it never expands.
+# gcc 12.2.0. kbuild passes another -DKBUILD_MODNAME to each file. A header names it only in a macro that it never
+# expands.
 # Expected: the definition cannot have affected the header, so its precompiled form is used.
 # Actual: gcc silently parses the header again. It is used if the same macro is defined after the #include.
 set -euo pipefail

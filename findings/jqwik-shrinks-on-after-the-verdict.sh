@@ -1,8 +1,8 @@
 #!/bin/bash
 # jqwik 1.9.3 shrinks for at most jqwik.shrinking.bounded.seconds (shrinking mode BOUNDED, the default).
 # Expected: when that time is up, shrinking stops, and the property is not called after its @AfterProperty method.
-# Actual: jqwik reports the failure, but never cancels the thread that shrinks. That thread goes on calling the property,
-# beside whatever test comes next.
+# Actual: jqwik reports the failure, but never cancels the thread that shrinks. That thread goes on calling the
+# property, beside whatever test comes next.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

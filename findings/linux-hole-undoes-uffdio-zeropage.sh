@@ -1,5 +1,6 @@
 #!/bin/bash
-# Linux 6.1. userfaultfd fills two pages of a private tmpfs mapping with zeros: one by UFFDIO_COPY, one by UFFDIO_ZEROPAGE.
+# Linux 6.1. userfaultfd fills two pages of a private tmpfs mapping with zeros: one by UFFDIO_COPY, one by
+# UFFDIO_ZEROPAGE.
 # Expected: both are now the process's own pages, which a hole punched into the file leaves alone.
 # Actual: the hole unmaps the zero page, and that page shows whatever is written to the file afterwards.
 set -euo pipefail

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Linux 6.12.122, /proc/kpageflags.
 # Expected: KPF_KSM is set only for a page that KSM has merged, so never while KSM has not run.
-# Actual: it is set for a freshly written anonymous page. A tool that counts merged pages by it counts all anonymous ones.
+# Actual: it is set for a freshly written anonymous page. A tool that counts merged pages by it counts all anonymous
+# ones.
 # Output: anon 1, ksm 1; KSM shares 0 pages
 set -euo pipefail
 "$(dirname "$0")/in-linux-arm64" <<'END'

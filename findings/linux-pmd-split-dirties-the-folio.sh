@@ -1,6 +1,7 @@
 #!/bin/bash
 # Linux 6.12.122 on arm64, a written THP of 2 MB, and mprotect() of its last page.
-# Expected: the split only copies the PMD's dirty bit into the PTEs, so KPF_DIRTY stays clear, as it does for a folio of 64 KB.
+# Expected: the split only copies the PMD's dirty bit into the PTEs, so KPF_DIRTY stays clear, as it does for a folio of
+# 64 KB.
 # Actual: the split also marks the folio dirty, although nothing is unmapped.
 # Output: KPF_DIRTY before and after mprotect: 0 and 0 with 64 KB, 0 and 1 with 2 MB
 set -euo pipefail

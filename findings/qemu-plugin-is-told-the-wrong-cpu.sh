@@ -1,7 +1,8 @@
 #!/bin/bash
 # QEMU 10.0.13, two CPUs, a plugin with a callback on one instruction that each CPU runs once.
 # Expected: the callback's vcpu_index is the CPU that runs the instruction, with one host thread as with two.
-# Actual: with thread=single both calls get the index of the CPU that has translated the code. With thread=multi it works as expected.
+# Actual: with thread=single both calls get the index of the CPU that has translated the code. With thread=multi it
+# works as expected.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 mirror=$(apt-get indextargets --no-release-info --format '$(RELEASE) $(SITE)' | awk '$1 ~ /-updates$/ { print $2; exit }')

@@ -39,8 +39,9 @@
         <executions>
           <execution>
             <!--
-              The Checker Framework proves that page frame, virtual page and swap slot numbers are never mixed up. It compiles the
-              sources once more, so that builds before verify need not wait for it. The goal compile would replace the module's jar.
+              The Checker Framework proves that page frame, virtual page and swap slot numbers are never mixed up.
+              It compiles the sources once more, so that builds before verify need not wait for it.
+              The goal compile would replace the module's jar.
             -->
             <id>check-numbers</id>
             <phase>verify</phase>

@@ -80,7 +80,8 @@ jobs:
           key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
       - run: .ci/run static
 
-  # The first program without checker/linux. Then a planted and a harmless patch under QEMU, each compared with its base.
+  # The first program without checker/linux. Then a planted and a harmless patch under QEMU, each compared with its
+  # base.
   kernel:
     runs-on: ubuntu-24.04
     container:
@@ -97,7 +98,8 @@ jobs:
         with:
           path: ~/.m2/repository
           key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
-      # A fork's pull request can read this cache. The other directories hold failures of released kernels, and the indexes of searches.
+      # A fork's pull request can read this cache. The other directories hold failures of released kernels, and the
+      # indexes of searches.
       - uses: actions/cache@v4
         with:
           path: |

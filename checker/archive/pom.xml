@@ -127,7 +127,8 @@
         <plugins>
           <plugin>
             <!-- What the jars hold, for machines: META-INF/sbom/bom.json.
-                 Its validator would warn of two keywords in its own schema, so .mvn/jvm.config silences that logger. -->
+                 Its validator would warn of two keywords in its own schema, so .mvn/jvm.config silences that
+                 logger. -->
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
             <executions>

@@ -50,7 +50,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- With the -XX options, which are those of pagetwin's launcher, the JIT compiler skips work that a search does not repay. -->
+          <!-- With the -XX options, which are those of pagetwin's launcher, the JIT compiler skips work that a search
+               does not repay. -->
           <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
           <argLine>
             -XX:+UseParallelGC -Xmn200m
@@ -59,7 +60,8 @@
             -XX:-OmitStackTraceInFastThrow
             -Dsun.misc.unsafe.memory.access=allow
           </argLine>
-          <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still passes. -->
+          <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still
+               passes. -->
           <includes>
             <include>**/*</include>
           </includes>

@@ -95,7 +95,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Writes the Maven repository of the archive and the example. The deploy plugin would refuse to run offline. -->
+        <!-- Writes the Maven repository of the archive and the example. The deploy plugin would refuse to run
+             offline. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>

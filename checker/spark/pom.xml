@@ -41,7 +41,8 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- Spark's executors need it. Through the mail parser it has the scope "runtime", which spark.classpath leaves out. -->
+      <!-- Spark's executors need it. Through the mail parser it has the scope "runtime", which spark.classpath leaves
+           out. -->
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
     </dependency>
@@ -92,7 +93,8 @@
               <goal>build-classpath</goal>
             </goals>
             <configuration>
-              <!-- Libraries that both Spark and we use are not in the scope "provided", and its executors need them. -->
+              <!-- Libraries that both Spark and we use are not in the scope "provided", and its executors need
+                   them. -->
               <includeScope>compile</includeScope>
               <excludeGroupIds>dev.pagetwin</excludeGroupIds>
               <outputFile>${project.build.directory}/spark.classpath</outputFile>

@@ -55,7 +55,8 @@
           <!-- A test ends before the optimising compiler has paid for itself. -->
           <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
           <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
-          <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still passes. -->
+          <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still
+               passes. -->
           <includes>
             <include>**/*</include>
           </includes>

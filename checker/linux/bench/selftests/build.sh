@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# build.sh WORK: for selftests.py, builds the kernel in WORK/selftests-linux, and WORK/root.img with its arm64/mte and mm selftests.
+# build.sh WORK: for selftests.py, builds the kernel in WORK/selftests-linux, and WORK/root.img with its arm64/mte and
+# mm selftests.
 set -euo pipefail
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 work=$(realpath "$1")

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The rule for a line of Markdown prose: it fits in 120 columns, or it is one sentence. */
+/** The rule for a line of Markdown prose: it fits in 120 columns, or it ends where its one sentence does. */
 public final class MarkdownLines {
     private static final int COLUMNS = 120;
 
@@ -21,7 +21,36 @@ public final class MarkdownLines {
     private static final Pattern END_OF_SENTENCE =
             Pattern.compile("(?<!\\be\\.g|\\bi\\.e|\\bvs)[.?!](\\*\\*|[\")])? +(?=\\S)(?!(\\d+[.)]|[-+*>#|]+) )");
 
+    /** A line that ends with a sentence, or with a clause before a list. */
+    private static final Pattern COMPLETE_LINE = Pattern.compile(".*[.?!:;](\\*\\*|[\")])?");
+
+    /** The start of a line that goes on with a paragraph, and is no list item, table row, heading or code block. */
+    private static final Pattern CONTINUATION = Pattern.compile(" *(?![-*] |\\d+\\. |[|#<>]|```)\\S.*");
+
     private MarkdownLines() {}
+
+    /** The long lines whose sentence goes on in the next line. Those neither wrap, nor hold one sentence. */
+    public static List<String> longLinesThatBreakASentence(String page) {
+        List<String> lines = page.lines().toList();
+        List<String> found = new ArrayList<>();
+        boolean inCodeBlock = false;
+        for (int i = 0; i + 1 < lines.size(); i++) {
+            String line = lines.get(i);
+            if (line.stripLeading().startsWith("```")) {
+                inCodeBlock = !inCodeBlock;
+            }
+            boolean goesOn = !COMPLETE_LINE.matcher(line).matches()
+                    && CONTINUATION.matcher(lines.get(i + 1)).matches();
+            if (!inCodeBlock && isLongProse(line) && goesOn) {
+                found.add(line);
+            }
+        }
+        return found;
+    }
+
+    private static boolean isLongProse(String line) {
+        return line.length() > COLUMNS && !UNBREAKABLE.matcher(line).matches();
+    }
 
     /** Gives each sentence of a long line a line of its own. The page renders as before. */
     public static String splitLongLines(String page) {
@@ -31,9 +60,7 @@ public final class MarkdownLines {
             if (line.stripLeading().startsWith("```")) {
                 inCodeBlock = !inCodeBlock;
             }
-            if (inCodeBlock
-                    || line.length() <= COLUMNS
-                    || UNBREAKABLE.matcher(line).matches()) {
+            if (inCodeBlock || !isLongProse(line)) {
                 lines.add(line);
             } else {
                 lines.addAll(sentencesOf(line));

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import static dev.pagetwin.checker.cli.MarkdownLines.longLinesThatBreakASentence;
 import static dev.pagetwin.checker.cli.MarkdownLines.splitLongLines;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,6 +20,9 @@ class MarkdownLinesTest {
                 assertThat(page)
                         .as("start a new line for each sentence of a long line")
                         .hasContent(splitLongLines(Files.readString(page)));
+                assertThat(longLinesThatBreakASentence(Files.readString(page)))
+                        .as("join each of these lines of %s with the next", page)
+                        .isEmpty();
             }
         }
     }
@@ -27,6 +31,13 @@ class MarkdownLinesTest {
     void theSentencesOfAListItemStayInIt() {
         assertThat(splitLongLines("1. " + LONG_SENTENCE + " Run `a. b`. Done.\n"))
                 .isEqualTo("1. " + LONG_SENTENCE + "\n   Run `a. b`.\n   Done.\n");
+    }
+
+    @Test
+    void aLongLineMayNotStopInTheMiddleOfItsSentence() {
+        String unfinished = LONG_SENTENCE.replace(".", ",");
+        assertThat(longLinesThatBreakASentence(unfinished + "\nand more.\n")).containsExactly(unfinished);
+        assertThat(longLinesThatBreakASentence(LONG_SENTENCE + "\nMore.\n")).isEmpty();
     }
 
     @Test

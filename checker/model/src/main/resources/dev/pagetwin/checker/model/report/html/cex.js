@@ -22,7 +22,9 @@ function showRun() {
     return element;
   }
 
-  /** Scrolls a pane, and not the page, unless the element is well in view. The view takes in those `others` that fit. */
+  /**
+   * Scrolls a pane, and not the page, unless the element is well in view. The view takes in those `others` that fit.
+   */
   function reveal(element, pane, others = []) {
     let top = element.offsetTop;
     let bottom = top + element.offsetHeight;

@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # user-program.sh PREFIX SYSROOT HEADERS STEP FILE...
-# One step of ProgramBuilder, in the sandbox and in a directory that has the tree's sources in src, and the user's in program.
+# One step of ProgramBuilder, in the sandbox and in a directory that has the tree's sources in src, and the user's in
+# program.
 set -eu
 prefix=$1 sysroot=$2 headers=$3 step=$4 file=$5
 shift 4
