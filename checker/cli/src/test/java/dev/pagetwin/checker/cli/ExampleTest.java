@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.cli.pages.MarkdownPages;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Breakpoint;
 import dev.pagetwin.checker.jqwik.DiscardOutput;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.MarkdownTable.code;
+import static dev.pagetwin.checker.cli.pages.MarkdownTable.code;
 
-import dev.pagetwin.checker.cli.MarkdownTable;
+import dev.pagetwin.checker.cli.pages.MarkdownTable;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.litmus.syscall.Arg;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.cli;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.cli.ArchitectureRules;
+import dev.pagetwin.checker.cli.architecture.ArchitectureRules;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.jqwik.LitmusContract;
 import dev.pagetwin.checker.linux.oracle.Runner;

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.MarkdownPages.ROOT;
+import static dev.pagetwin.checker.cli.pages.MarkdownPages.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import dev.pagetwin.checker.cli.MarkdownPages;
-import dev.pagetwin.checker.cli.MarkdownPages.Link;
-import dev.pagetwin.checker.cli.MarkdownPages.ShownCommand;
+import dev.pagetwin.checker.cli.pages.MarkdownPages;
+import dev.pagetwin.checker.cli.pages.MarkdownPages.Link;
+import dev.pagetwin.checker.cli.pages.MarkdownPages.ShownCommand;
 import dev.pagetwin.checker.cli.site.SpecMarkdown;
 import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import java.io.IOException;

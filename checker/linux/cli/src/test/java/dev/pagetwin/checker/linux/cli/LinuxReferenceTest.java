@@ -3,10 +3,10 @@ package dev.pagetwin.checker.linux.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
-import dev.pagetwin.checker.cli.CommandsPage;
-import dev.pagetwin.checker.cli.GeneratedPages;
-import dev.pagetwin.checker.cli.MarkdownLines;
-import dev.pagetwin.checker.cli.MarkdownPages;
+import dev.pagetwin.checker.cli.pages.CommandsPage;
+import dev.pagetwin.checker.cli.pages.GeneratedPages;
+import dev.pagetwin.checker.cli.pages.MarkdownLines;
+import dev.pagetwin.checker.cli.pages.MarkdownPages;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.cli.CliRun;
-import dev.pagetwin.checker.cli.MarkdownPages;
+import dev.pagetwin.checker.cli.pages.MarkdownPages;
 import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;

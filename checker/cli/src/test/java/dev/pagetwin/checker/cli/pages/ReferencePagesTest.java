@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.pages;
 
+import dev.pagetwin.checker.cli.CliRun;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.review;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;

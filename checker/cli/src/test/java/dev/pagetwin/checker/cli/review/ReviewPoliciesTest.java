@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.review;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

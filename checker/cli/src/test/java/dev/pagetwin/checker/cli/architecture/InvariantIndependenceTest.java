@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.review;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

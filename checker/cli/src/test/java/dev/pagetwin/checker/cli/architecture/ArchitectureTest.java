@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;

@@ -1,7 +1,7 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.pages;
 
-import static dev.pagetwin.checker.cli.MarkdownLines.longLinesThatBreakASentence;
-import static dev.pagetwin.checker.cli.MarkdownLines.splitLongLines;
+import static dev.pagetwin.checker.cli.pages.MarkdownLines.longLinesThatBreakASentence;
+import static dev.pagetwin.checker.cli.pages.MarkdownLines.splitLongLines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.pages;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.pages;
 
-import static dev.pagetwin.checker.cli.MarkdownPages.BLOCK;
-import static dev.pagetwin.checker.cli.MarkdownPages.ROOT;
+import static dev.pagetwin.checker.cli.pages.MarkdownPages.BLOCK;
+import static dev.pagetwin.checker.cli.pages.MarkdownPages.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import dev.pagetwin.checker.cli.MarkdownPages.Link;
-import dev.pagetwin.checker.cli.MarkdownPages.ShownCommand;
+import dev.pagetwin.checker.cli.pages.MarkdownPages.Link;
+import dev.pagetwin.checker.cli.pages.MarkdownPages.ShownCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.pages;
 
-import static dev.pagetwin.checker.cli.MarkdownTable.code;
+import static dev.pagetwin.checker.cli.pages.MarkdownTable.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
