@@ -37,8 +37,12 @@ public final class BreachReport {
     private static final String TABLE_LABEL = "   page table: ";
     private static final String TLB_LABEL = "   TLB may hold: ";
 
+    // The words before the old entry in the second line, and between two translations in the third.
+    private static final String BEFORE_OLD_ENTRY = "; was ";
+    private static final String BETWEEN_TRANSLATIONS = "; and ";
+
     /**
-     * Matches the three lines of an event in a finished report, for {@link #events}. The groups are its description,
+     * Matches the three lines of an event in a saved report, for {@link #parseEvents}. The groups are its description,
      * the page table entry and the TLB's contents.
      */
     private static final Pattern EVENT =
@@ -57,8 +61,8 @@ public final class BreachReport {
          * dropped.
          */
         private static Event of(MatchResult match) {
-            String current = String.valueOf(match.group(2)).split("; was ")[0];
-            List<String> held = List.of(String.valueOf(match.group(3)).split("; and "));
+            String current = String.valueOf(match.group(2)).split(BEFORE_OLD_ENTRY)[0];
+            List<String> held = List.of(String.valueOf(match.group(3)).split(BETWEEN_TRANSLATIONS));
             return new Event(String.valueOf(match.group(1)), current, held);
         }
     }
@@ -80,19 +84,25 @@ public final class BreachReport {
     static Failure of(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         BreachReport report = new BreachReport(breach, origins, symbols);
         long[] stackOfStore = origins.apply(breach.store()).stack();
+        MmuPhrases phrases = new MmuPhrases(origins.apply(breach.store()).pageSize());
+        List<BreachTimeline.Item> timeline = BreachTimeline.of(breach, phrases);
+        List<Event> events = timeline.stream()
+                .map(item -> new Event(item.description(), item.table(), item.tlb()))
+                .toList();
         return Failure.ofBreach(
-                breach.rule().title(),
-                symbols.function(stackOfStore[PROGRAM_COUNTER]),
-                report.callToBlame(),
-                report.message(),
-                report.detail());
+                        breach.rule().title(),
+                        symbols.function(stackOfStore[PROGRAM_COUNTER]),
+                        report.callToBlame(),
+                        report.message(),
+                        report.detail(timeline))
+                .withBreachEvents(events);
     }
 
     /**
-     * Parses the events from the text of a report. A saved failure (a counterexample file) has only this text. Returns
-     * an empty list for the text of another kind of failure.
+     * Parses the {@link Failure#breachEvents} from the detail of a saved failure. Counterexample files and the JSON of
+     * a search store the events only in this text. Returns an empty list if the text has no report of a breach.
      */
-    public static List<Event> events(String detail) {
+    public static List<Event> parseEvents(String detail) {
         return EVENT.matcher(detail).results().map(Event::of).toList();
     }
 
@@ -144,15 +154,15 @@ public final class BreachReport {
     }
 
     /** Returns the text of the report: the numbered events, each with its stack. */
-    private String detail() {
-        MmuPhrases phrases = new MmuPhrases(origins.apply(breach.store()).pageSize());
+    private String detail(List<BreachTimeline.Item> timeline) {
         List<String> lines = new ArrayList<>();
         int number = 0;
-        for (BreachTimeline.Item item : BreachTimeline.of(breach, phrases)) {
+        for (BreachTimeline.Item item : timeline) {
             number++;
             lines.add(number + ". " + item.description());
-            lines.add(TABLE_LABEL + item.table());
-            lines.add(TLB_LABEL + item.tlb());
+            String oldTable = item.oldTable();
+            lines.add(TABLE_LABEL + item.table() + (oldTable == null ? "" : BEFORE_OLD_ENTRY + oldTable));
+            lines.add(TLB_LABEL + String.join(BETWEEN_TRANSLATIONS, item.tlb()));
             MmuEvent event = item.event();
             if (event != null) {
                 lines.addAll(stackLines(origins.apply(event).stack()));

@@ -27,6 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
  * @param counterFile if the kernel crashed while the leak check read a file such as {@code /proc/slabinfo}, its path;
  *     else null. See {@link CounterFileRemark}
+ * @param breachEvents if the detail reports a broken rule for page tables and TLBs, the events in it; else empty
  */
 public record Failure(
         Kind kind,
@@ -38,7 +39,8 @@ public record Failure(
         long amount,
         List<String> raceStacks,
         String rule,
-        @Nullable String counterFile) {
+        @Nullable String counterFile,
+        List<BreachReport.Event> breachEvents) {
     /** The {@link #call} of a failure that belongs to no call. Calls are numbered from 1. */
     public static final int NO_CALL = 0;
 
@@ -148,7 +150,7 @@ public record Failure(
 
     // Creating a failure.
 
-    /** A failure without the stacks of its races, a broken rule or a counter file. */
+    /** A failure without the stacks of its races, a broken rule, a counter file or the events of a breach. */
     public Failure(
             Kind kind,
             String subject,
@@ -167,7 +169,8 @@ public record Failure(
                 amount,
                 /* raceStacks= */ List.of(),
                 /* rule= */ "",
-                /* counterFile= */ null);
+                /* counterFile= */ null,
+                /* breachEvents= */ List.of());
     }
 
     /** A failure that has no subject. */
@@ -204,7 +207,8 @@ public record Failure(
                 /* amount= */ 0,
                 /* raceStacks= */ List.of(),
                 rule,
-                /* counterFile= */ null);
+                /* counterFile= */ null,
+                /* breachEvents= */ List.of());
     }
 
     /**
@@ -332,7 +336,8 @@ public record Failure(
                 amount,
                 /* raceStacks= */ List.of(),
                 rule,
-                counterFile);
+                counterFile,
+                breachEvents);
     }
 
     /** Returns a copy that says that the crash came while a leak counter's file was read. */
@@ -348,27 +353,56 @@ public record Failure(
                 amount,
                 /* raceStacks= */ List.of(),
                 rule,
-                CounterFileRemark.safePathOrNull(path));
+                CounterFileRemark.safePathOrNull(path),
+                breachEvents);
     }
 
     /** Returns a copy with another call number. */
     public Failure withCall(int otherCall) {
-        return new Failure(kind, subject, otherCall, message, detail, mismatch, amount, raceStacks, rule, counterFile);
+        return new Failure(
+                kind,
+                subject,
+                otherCall,
+                message,
+                detail,
+                mismatch,
+                amount,
+                raceStacks,
+                rule,
+                counterFile,
+                breachEvents);
     }
 
     /** Returns a copy whose detail is the report of a crash that came after this failure. */
     Failure withLaterCrash(Failure crash) {
-        return withDetail(crash.text() + "\n" + crash.detail);
+        return withDetail(crash.text() + "\n" + crash.detail).withBreachEvents(crash.breachEvents);
     }
 
     /** This failure with another report of the kernel. */
     public Failure withDetail(String text) {
-        return new Failure(kind, subject, call, message, text, mismatch, amount, raceStacks, rule, counterFile);
+        return new Failure(
+                kind, subject, call, message, text, mismatch, amount, raceStacks, rule, counterFile, breachEvents);
+    }
+
+    /** This failure with other {@link #breachEvents}. */
+    public Failure withBreachEvents(List<BreachReport.Event> events) {
+        return new Failure(
+                kind, subject, call, message, detail, mismatch, amount, raceStacks, rule, counterFile, events);
     }
 
     /** This failure with other {@link #raceStacks}. */
     public Failure withRaceStacks(List<String> lines) {
         return new Failure(
-                kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines), rule, counterFile);
+                kind,
+                subject,
+                call,
+                message,
+                detail,
+                mismatch,
+                amount,
+                List.copyOf(lines),
+                rule,
+                counterFile,
+                breachEvents);
     }
 }

@@ -127,9 +127,8 @@ public final class KernelCexPage {
         values.put("setup", program.setup().toString());
         putColumnsAndFootnotes(values, table, program);
         values.put("steps", steps(program, failure.call(), table));
-        List<EventRow> events = BreachReport.events(failure.detail()).stream()
-                .map(KernelCexPage::row)
-                .toList();
+        List<EventRow> events =
+                failure.breachEvents().stream().map(KernelCexPage::row).toList();
         values.put("hasEvents", !events.isEmpty());
         values.put("events", events);
         values.put("hasStack", !failure.detailWithRaceStacks().isEmpty());

@@ -35,9 +35,15 @@ public final class BreachTimeline {
      *
      * @param event null if there is no recorded event to point to, as for a flush that is missing
      * @param table the entry in the page table
+     * @param oldTable the entry that the store at the centre of the breach has replaced; null for other events
      * @param tlb the translations that a TLB may hold
      */
-    public record Item(@Nullable MmuEvent event, String description, String table, String tlb) {}
+    public record Item(
+            @Nullable MmuEvent event,
+            String description,
+            String table,
+            @Nullable String oldTable,
+            List<String> tlb) {}
 
     private final Breach breach;
     private final MmuPhrases phrases;
@@ -72,7 +78,7 @@ public final class BreachTimeline {
     /** The store; the flush that leaves the old translation in a TLB; the event that needed it to be gone. */
     private void listFailedFlush(Breach.Shortfall flushDefect, @Nullable MmuEvent tooEarly) {
         String table = describeEntry(store.now());
-        String staleTlb = describeTlb(store.was(), store.now());
+        List<String> staleTlb = describeTlb(store.was(), store.now());
         addStore();
         Invalidated flush = breach.flush();
         addEvent(flush, phrases.describeShortfall(flushDefect, flush), table, staleTlb);
@@ -106,11 +112,12 @@ public final class BreachTimeline {
     }
 
     private void addStore() {
-        addEvent(
+        items.add(new Item(
                 store,
                 phrases.describeStore(store, breach.rule()),
-                describeEntry(store.now()) + "; was " + describeEntry(store.was()),
-                describeTlb(store.was(), store.now()));
+                describeEntry(store.now()),
+                describeEntry(store.was()),
+                describeTlb(store.was(), store.now())));
     }
 
     /** @param staleEntry the old entry that a TLB may still hold, if there is one */
@@ -129,7 +136,7 @@ public final class BreachTimeline {
 
     /** Adds an event for which the page table and the TLB are shown with the same entry. */
     private void addEventWithoutStaleTlb(MmuEvent event, String description, @Nullable Descriptor entry) {
-        addEvent(event, description, describeEntry(entry), describeEntry(entry));
+        addEvent(event, description, describeEntry(entry), List.of(describeEntry(entry)));
     }
 
     private String describeEventThatNeededFlush(@Nullable MmuEvent event) {
@@ -147,7 +154,7 @@ public final class BreachTimeline {
                 : "the thread returns to user space";
     }
 
-    private void addEvent(@Nullable MmuEvent event, String description, String table, String tlb) {
-        items.add(new Item(event, description, table, tlb));
+    private void addEvent(@Nullable MmuEvent event, String description, String table, List<String> tlb) {
+        items.add(new Item(event, description, table, /* oldTable= */ null, tlb));
     }
 }

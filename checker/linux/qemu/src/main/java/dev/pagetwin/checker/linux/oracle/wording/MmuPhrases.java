@@ -7,6 +7,7 @@ import dev.pagetwin.spec.monitor.MmuEvent.Entry;
 import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import dev.pagetwin.spec.monitor.MmuRule;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -84,11 +85,11 @@ public final class MmuPhrases {
      * Describes what a TLB may hold after a store: the old entry, the new entry, or both. An invalid (null) entry is
      * never in a TLB.
      */
-    public static String describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
+    public static List<String> describeTlb(@Nullable Descriptor old, @Nullable Descriptor now) {
         if (old == null) {
-            return describeEntry(now);
+            return List.of(describeEntry(now));
         }
-        return now == null ? describeEntry(old) : describeEntry(old) + "; and " + describeEntry(now);
+        return now == null ? List.of(describeEntry(old)) : List.of(describeEntry(old), describeEntry(now));
     }
 
     /** Describes a page table entry, as in "frame 0x4a2 dirty tagged". Null stands for an invalid entry. */

@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.linux.search.campaign;
 
+import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonDeserializationContext;
 import com.google.gson.JsonDeserializer;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonSerializationContext;
 import com.google.gson.JsonSerializer;
@@ -11,6 +13,8 @@ import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.oracle.BreachReport;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
@@ -46,6 +50,7 @@ final class Codec {
             .registerTypeAdapter(State.class, asText(State::toString, State::parse))
             .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
             .registerTypeHierarchyAdapter(KernelInput.class, asText(Codec::printInput, Codec::parseInput))
+            .registerTypeAdapter(Failure.class, new FailureAdapter())
             .registerTypeAdapter(Job.class, new JobAdapter()));
 
     /** Wraps a list of jobs, which may be of different classes, in a record that {@link #encode} accepts. */
@@ -90,6 +95,29 @@ final class Codec {
             } catch (ClassNotFoundException | ClassCastException e) {
                 throw new JsonParseException(e);
             }
+        }
+    }
+
+    /** Writes a failure without its {@link Failure#breachEvents}, and reads them back from its detail. */
+    private static final class FailureAdapter implements JsonSerializer<Failure>, JsonDeserializer<Failure> {
+        private static final Gson ALL_FIELDS =
+                new GsonBuilder().serializeNulls().create();
+
+        @Override
+        public JsonElement serialize(Failure failure, Type type, JsonSerializationContext context) {
+            JsonObject fields = ALL_FIELDS.toJsonTree(failure).getAsJsonObject();
+            fields.remove("breachEvents");
+            return fields;
+        }
+
+        /** @throws JsonParseException if the JSON is no failure, or lacks the detail */
+        @Override
+        public Failure deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
+            Failure failure = ALL_FIELDS.fromJson(json, Failure.class);
+            if (failure == null || failure.detail() == null) {
+                throw new JsonParseException("found a failure without a detail");
+            }
+            return failure.withBreachEvents(BreachReport.parseEvents(failure.detail()));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search.replay;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.CounterFileRemark;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.wording.Headlines;
@@ -74,7 +75,8 @@ final class CexFailureParser {
                 amount,
                 detail.raceStacks(),
                 fromTitle.rule(),
-                counterFile);
+                counterFile,
+                BreachReport.parseEvents(detail.report()));
     }
 
     /** The lines of detail: a report, which may be followed by a heading and the stacks of racing calls. */

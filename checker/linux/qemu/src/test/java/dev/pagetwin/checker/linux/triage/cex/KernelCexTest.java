@@ -45,7 +45,8 @@ class KernelCexTest {
             String subject = named ? "subject" : "";
             String rule = kind == Failure.Kind.INVARIANT || kind == Failure.Kind.BREACH ? subject : "";
             long amount = kind == Failure.Kind.LEAK ? 4 : 0;
-            KernelCex cex = cex(new Failure(kind, subject, 0, "message", "", null, amount, List.of(), rule, null));
+            KernelCex cex =
+                    cex(new Failure(kind, subject, 0, "message", "", null, amount, List.of(), rule, null, List.of()));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
             assertThat(find("Hello,\n" + cex.print())).isEqualTo(cex);
         }
@@ -63,7 +64,8 @@ class KernelCexTest {
                 0,
                 List.of(),
                 "NoStaleTranslation",
-                "/proc/vmstat"));
+                "/proc/vmstat",
+                List.of()));
         assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
     }
 

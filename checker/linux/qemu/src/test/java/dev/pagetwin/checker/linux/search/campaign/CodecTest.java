@@ -1,0 +1,37 @@
+package dev.pagetwin.checker.linux.search.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CodecTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            no-flush on mlock                    | mlock
+            fold-in-place 2 on mlock             | mlock
+            no-flush on mlock; lost-data on read | read; mlock
+            """)
+    void theEventsOfABreachAreReadBackFromItsDetail(String bugs, String calls) {
+        try (Runner runner = new Runner(FakeKernel.parse(bugs))) {
+            Program program = Program.parse("setup; mmap; store data=1; " + calls);
+            Failure failure = runner.run(program).failures().get(0);
+            String json = Codec.encode(failure);
+
+            assertThat(failure.breachEvents()).isNotEmpty();
+            assertThat(json).endsWith("\"counterFile\":null}");
+            assertThat(Codec.decode(json, Failure.class)).isEqualTo(failure);
+        }
+    }
+
+    @Test
+    void aFailureWithoutADetailIsRejected() {
+        assertThatThrownBy(() -> Codec.decode("{\"call\":0}", Failure.class)).isInstanceOf(FormatException.class);
+    }
+}
