@@ -18,13 +18,15 @@ public final class HarmlessDrifts {
         Call setup = program.setup(); // the program's settings
         String quantity = counter.quantity();
         String path = counter.terms().get(0).path();
+        String key = counter.terms().get(0).key();
         // A hwpoisoned page is uncharged while it is still in a cache, so it stays in its cgroup's statistics for ever.
         if (path.endsWith("memory.stat")
                 && program.calls().stream().anyMatch(call -> call.type() == CallType.HWPOISON)) {
             return true;
         }
         // A file on disk, or swap on a loop device, fills the page cache for as long as there is memory.
-        if (quantity.equals("nr_file_pages in vmstat") && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
+        boolean countsPageCache = path.equals(CounterFiles.VMSTAT) && key.equals("nr_file_pages ");
+        if (countsPageCache && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
             return true;
         }
         // If a racing thread holds the lock of a slot that is freed, zram keeps the slot's page until the slot is
