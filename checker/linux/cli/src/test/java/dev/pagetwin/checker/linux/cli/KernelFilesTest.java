@@ -117,7 +117,8 @@ class KernelFilesTest {
                 "test",
                 base,
                 List.of(),
-                List.of(new Series.FileChange(KernelSource.CONTPTE.path(), before, after, List.of())));
+                List.of(new Series.FileChange(
+                        KernelSource.CONTPTE.path(), before, after, /* onDisk= */ before, List.of())));
         RunContext context = new RunContext(
                 Budget.DEFAULT,
                 0,

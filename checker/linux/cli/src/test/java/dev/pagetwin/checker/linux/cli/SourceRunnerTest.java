@@ -233,7 +233,8 @@ class SourceRunnerTest {
                 "test",
                 Overlay.NONE,
                 List.of(),
-                List.of(new Series.FileChange("arch/arm64/include/asm/pgtable.h", "a", "b", List.of())));
+                List.of(new Series.FileChange(
+                        "arch/arm64/include/asm/pgtable.h", "a", "b", /* onDisk= */ "a", List.of())));
         assertThat(new AffectedFilesCheck(null).affectedFiles(temp, series)).isEmpty();
         Output.write(temp.resolve(KernelSource.CONTPTE.path()), "");
         Output.write(temp.resolve(KernelSource.ADI.path()), "");

@@ -19,7 +19,8 @@ class PatchPageTest {
     @Test
     void opensWithTheVerdictTheFailureAndTheDiff() {
         var hunk = new Series.Hunk(2, 1, 2, 1);
-        var file = new Series.FileChange("mm/a.c", "a\nold\nz\n", "a\n\t<new>\nz\n", List.of(hunk));
+        var file = new Series.FileChange(
+                "mm/a.c", "a\nold\nz\n", "a\n\t<new>\nz\n", /* onDisk= */ "a\nold\nz\n", List.of(hunk));
         var line = new ChangedLine("mm/a.c", 2, "f", ChangedLine.Status.NEVER_RAN, Reason.NONE, false);
         var report =
                 new CoverageReport(List.of(new HunkCoverage(file, hunk, List.of(line), false)), List.of(), List.of());
@@ -60,7 +61,7 @@ class PatchPageTest {
         var hunks = Stream.of(2, 5, 25)
                 .map(line -> new Series.Hunk(line, 1, line, 1))
                 .toList();
-        var file = new Series.FileChange("mm/a.c", before, after, hunks);
+        var file = new Series.FileChange("mm/a.c", before, after, /* onDisk= */ before, hunks);
         var coverage = new CoverageReport(
                 hunks.stream()
                         .map(hunk -> new HunkCoverage(file, hunk, List.of(), false))

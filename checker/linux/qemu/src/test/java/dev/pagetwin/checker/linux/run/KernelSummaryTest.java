@@ -176,7 +176,10 @@ class KernelSummaryTest {
         List<ChangedLine> lines =
                 List.of(new ChangedLine("a.c", 1, "f", ChangedLine.Status.NEVER_RAN, Reason.NONE, true));
         HunkCoverage hunk = new HunkCoverage(
-                new Series.FileChange("a.c", "f();\n", "", List.of()), new Series.Hunk(1, 1, 0, 0), lines, true);
+                new Series.FileChange("a.c", "f();\n", "", /* onDisk= */ "f();\n", List.of()),
+                new Series.Hunk(1, 1, 0, 0),
+                lines,
+                true);
         CoverageReport coverage =
                 new CoverageReport(List.of(hunk), List.of(new Gap(lines, true, null, List.of())), List.of());
         assertThat(covered(coverage, Stop.NEVER).lastLine())

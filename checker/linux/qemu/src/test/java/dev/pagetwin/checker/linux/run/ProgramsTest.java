@@ -98,8 +98,8 @@ class ProgramsTest {
     }
 
     private static List<CompiledProgram> selftests(String file, String before, String... errors) {
-        Series.FileChange change =
-                new Series.FileChange(UserProgram.SELFTESTS + file, before, "int main(void)", List.of());
+        Series.FileChange change = new Series.FileChange(
+                UserProgram.SELFTESTS + file, before, "int main(void)", /* onDisk= */ before, List.of());
         Deque<String> left = new ArrayDeque<>(List.of(errors));
         return Selftests.of(
                 TREE,

@@ -185,7 +185,10 @@ class VerdictTableTest {
     private static Evidence oneLine(ChangedLine.Status status, int failUnder) {
         List<ChangedLine> lines = List.of(new ChangedLine("a.c", 1, "f", status, Reason.NONE, true));
         HunkCoverage hunk = new HunkCoverage(
-                new Series.FileChange("a.c", "f();\n", "", List.of()), new Series.Hunk(1, 1, 0, 0), lines, true);
+                new Series.FileChange("a.c", "f();\n", "", /* onDisk= */ "f();\n", List.of()),
+                new Series.Hunk(1, 1, 0, 0),
+                lines,
+                true);
         return new LineCoverage(new CoverageGate(failUnder), new CoverageReport(List.of(hunk), List.of(), List.of()));
     }
 

@@ -32,11 +32,19 @@ public record Series(
     /** One patch. {@code after} is the kernel once this patch and all earlier patches are applied. */
     public record Patch(String subject, Overlay after) {}
 
-    /** A changed file, with its whole text before and after; a missing file has the empty text. */
-    public record FileChange(String path, String before, String after, List<Hunk> hunks) {
+    /**
+     * A changed file, with its whole text before and after; a missing file has the empty text.
+     *
+     * @param onDisk the text in the user's tree, which may be at any patch of the series, or at none of them
+     */
+    public record FileChange(String path, String before, String after, String onDisk, List<Hunk> hunks) {
         private FileChange reversed() {
             return new FileChange(
-                    path, after, before, hunks.stream().map(Hunk::reversed).toList());
+                    path,
+                    after,
+                    before,
+                    onDisk,
+                    hunks.stream().map(Hunk::reversed).toList());
         }
     }
 
@@ -131,17 +139,8 @@ public record Series(
         Overlay version = applied == 0 ? base : patches.get(applied - 1).after();
         Overlay.Entry entry = version.files().get(file.path());
         // An overlay has no entry for a file that is the same as on disk.
-        String text = entry == null ? textOnDisk(file) : entry.text();
+        String text = entry == null ? file.onDisk() : entry.text();
         return text.lines().toList();
-    }
-
-    /**
-     * Infers a file's text on disk, without reading it. The user's tree is assumed to be either the base, as for a
-     * series of mails, or the patched kernel, as for {@code HEAD~3..HEAD}.
-     */
-    private String textOnDisk(FileChange file) {
-        boolean diskEqualsBase = !base.files().containsKey(file.path());
-        return diskEqualsBase ? file.before() : file.after();
     }
 
     /**

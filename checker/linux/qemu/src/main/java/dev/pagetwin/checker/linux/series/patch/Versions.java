@@ -84,7 +84,7 @@ final class Versions {
             String before = base.files().getOrDefault(path, disk).text();
             String after = current.getOrDefault(path, disk).text();
             if (!before.equals(after)) {
-                changes.add(new Series.FileChange(path, before, after, hunks(git, before, after)));
+                changes.add(new Series.FileChange(path, before, after, disk.text(), hunks(git, before, after)));
             }
         }
         return new Series(description, base, List.copyOf(patches), List.copyOf(changes), notes);

@@ -14,6 +14,7 @@ class LockChangeTest {
                 "mm/a.c",
                 "spin_lock(a);\n" + before,
                 "spin_lock(a);\n" + after,
+                /* onDisk= */ "spin_lock(a);\n" + before,
                 List.of(new Series.Hunk(2, 1, 2, 1)))));
     }
 
@@ -58,6 +59,7 @@ class LockChangeTest {
                 "mm/a.c",
                 "spin_lock_nested(a,\n1);\n",
                 "spin_lock_nested(a,\n0);\n",
+                /* onDisk= */ "spin_lock_nested(a,\n1);\n",
                 List.of(new Series.Hunk(2, 1, 2, 1)));
         assertThat(LockChange.firstIn(List.of(file))).hasToString("spin_lock_nested() in mm/a.c");
     }

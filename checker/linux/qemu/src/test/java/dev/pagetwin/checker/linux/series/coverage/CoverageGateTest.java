@@ -175,7 +175,11 @@ class CoverageGateTest {
         ToyKernel kernel = kernel(code);
         String after = "#include \"lib.h\"\n" + code;
         var change = new Series.FileChange(
-                "mm/a.c", after.replace("out(1);", "out(0);\nout(1);"), after, List.of(new Series.Hunk(5, 1, 4, 0)));
+                "mm/a.c",
+                after.replace("out(1);", "out(0);\nout(1);"),
+                after,
+                /* onDisk= */ after,
+                List.of(new Series.Hunk(5, 1, 4, 0)));
         assertThat(judge(GATE, kernel.coverage(List.of(change)).measure(kernel.ran("hot")))
                         .detail())
                 .contains("never ran: mm/a.c:5 in entry()", "last condition that ran: mm/a.c:4: if (x > 7)");
@@ -429,7 +433,8 @@ class CoverageGateTest {
         String after = "#include \"lib.h\"\n" + code;
         for (String old : List.of("nothing();", "other();")) {
             String before = after.replace("(*p)", "(!*p)").replace("    nothing();", old);
-            var change = new Series.FileChange("mm/a.c", before, after, List.of(new Series.Hunk(5, 2, 5, 2)));
+            var change = new Series.FileChange(
+                    "mm/a.c", before, after, /* onDisk= */ after, List.of(new Series.Hunk(5, 2, 5, 2)));
             TestResult result = judge(GATE, kernel.coverage(List.of(change)).measure(kernel.ran("hot")));
             assertThat(result.verdict()).isEqualTo(old.equals("other();") ? Verdict.INCONCLUSIVE : Verdict.PASS);
         }

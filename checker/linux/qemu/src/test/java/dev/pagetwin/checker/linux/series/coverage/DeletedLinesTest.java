@@ -30,7 +30,8 @@ class DeletedLinesTest {
         String after = SOURCE.formatted("a = 4; // hot\n".repeat(added));
         ToyKernel base = ToyKernel.compile(tree.resolve("base"), Map.of("a.c", BEFORE), "a.c");
         ToyKernel patched = ToyKernel.compile(tree.resolve("patched"), Map.of("a.c", after), "a.c");
-        var change = new Series.FileChange("a.c", BEFORE, after, List.of(new Series.Hunk(5, 2, 4 + added, added)));
+        var change = new Series.FileChange(
+                "a.c", BEFORE, after, /* onDisk= */ BEFORE, List.of(new Series.Hunk(5, 2, 4 + added, added)));
         Series series = new Series("test", Overlay.NONE, List.of(), List.of(change));
         PatchCoverage forth = patched.coverage(series.changes());
         DeletedLines deleted =

@@ -145,7 +145,8 @@ class PatchCoverageTest {
                 hunks.add(deletion ? new Series.Hunk(line, 1, line - 1, 0) : new Series.Hunk(line, 1, line, 1));
             }
         }
-        var change = new Series.FileChange(path, String.join("\n", lines), FILES.get(path), hunks);
+        var change = new Series.FileChange(
+                path, String.join("\n", lines), FILES.get(path), /* onDisk= */ FILES.get(path), hunks);
         return kernel.coverage(List.of(change));
     }
 

@@ -104,7 +104,7 @@ record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
                 block &= !line.contains("+}");
             }
             if (!hunks.isEmpty()) {
-                changes.add(new Series.FileChange(path, String.join("\n", before), text, hunks));
+                changes.add(new Series.FileChange(path, String.join("\n", before), text, /* onDisk= */ text, hunks));
             }
         });
         return changes;

@@ -10,7 +10,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class OrderingChangeTest {
     private static String changed(String path, String before, String after) {
-        return OrderingChange.findIn(List.of(new Series.FileChange(path, before, after, List.of()))).stream()
+        return OrderingChange.findIn(
+                        List.of(new Series.FileChange(path, before, after, /* onDisk= */ before, List.of())))
+                .stream()
                 .map(OrderingChange::primitive)
                 .collect(Collectors.joining(" "));
     }

@@ -49,8 +49,8 @@ class SeriesReaderTest extends SeriesFixture {
                         + mail("[PATCH v2 1/2] one", "0", "1"));
         assertThat(series.patches()).extracting(Series.Patch::subject).containsExactly("one", "two");
         assertThat(series.changes())
-                .containsExactly(
-                        new Series.FileChange("a.c", "0\n", "x=\u00e9\n", List.of(new Series.Hunk(1, 1, 1, 1))));
+                .containsExactly(new Series.FileChange(
+                        "a.c", "0\n", "x=\u00e9\n", /* onDisk= */ "0\n", List.of(new Series.Hunk(1, 1, 1, 1))));
         assertThat(sh("cat *")).isEqualTo("0\n");
     }
 

@@ -19,12 +19,13 @@ class SeriesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 2})
+    @ValueSource(ints = {0, 1, 2})
     void aHunkIsTracedToItsPatch(int onDisk) {
         var file = new Series.FileChange(
                 "f.c",
                 VERSIONS.get(0),
                 VERSIONS.get(2),
+                VERSIONS.get(onDisk),
                 List.of(new Series.Hunk(0, 0, 1, 1), new Series.Hunk(2, 1, 2, 0)));
         var series = new Series(
                 "two",
