@@ -152,7 +152,10 @@ final class AdiSandbox {
         handlers.put("free", args -> {
             int address = (int) args[0];
             int freedBytes = heap.free(address);
-            locks.forgetLocksIn(address, freedBytes);
+            // An inspection will be undone, so the block and its locks will come back.
+            if (!isInspecting) {
+                locks.forgetLocksIn(address, freedBytes);
+            }
             return 0;
         });
         // lock(address, modeBits, callSite) returns 0 if a trylock fails. callSite is for error messages.

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.MmId;
@@ -24,6 +25,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +36,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Needs({"clang-19", "wasm-ld-19"})
 class AdiInCTest {
+    private static final MmId MM = new MmId(0);
+    private static final Va VA = new Va(0);
+    private static final Pfn PAGE = new Pfn(0);
+
     @ParameterizedTest
     @ValueSource(ints = {1, 256, 4096})
     @Tag("slow")
@@ -72,23 +78,58 @@ class AdiInCTest {
                 .hasMessageContaining("ASI_MCD_REAL");
     }
 
+    /** After each step, the comparison of states runs the restore hook, and undoes its kfree(). */
+    @Test
+    @Tag("slow")
+    void aLockOrderSurvivesAnInspectionThatFreesTheLock(@TempDir Path tree) throws Exception {
+        String lockInSave = """
+                spin_lock(&outer);
+                spin_lock((spinlock_t *)store->tags);
+                spin_unlock((spinlock_t *)store->tags);
+                spin_unlock(&outer);
+                return 0;
+                """;
+        String reverseOrderInRestore = """
+                {
+                tag_storage_desc_t *store = mm->context.tag_store;
+
+                spin_lock((spinlock_t *)store->tags);
+                spin_lock(&outer);
+                spin_unlock(&outer);
+                spin_unlock((spinlock_t *)store->tags);
+                kfree(store->tags);
+                store->tags = NULL;
+                store->tag_users = 0;
+                }
+                """;
+        SourceDesign design = compileStore(
+                tree,
+                text -> text.replace("adi_state;", "adi_state; static DEFINE_SPINLOCK(outer);")
+                        .replace("return 0;", lockInSave)
+                        .replace("{\n}", reverseOrderInRestore));
+
+        Run run = swapOut(design, 1, new Reclaim.Putback(PAGE), new SwapIn.Lookup(MM, VA), new SwapIn.Map(MM));
+
+        assertThat(run.divergence()).isNotNull();
+        // Compare.STATE reports a breach of LocksHaveOneOrder as a crash, without the rule's name.
+        assertThat(run.divergence().differences().get(0).impl()).contains("takes outer", "but earlier took");
+    }
+
     private static String setLastTag(String asi) {
         return "asm volatile(\"stxa %0, [%1] %2\" : : \"r\"(5), \"r\"(pte_val(pte) + PAGE_SIZE - 1), \"i\"(" + asi
                 + ")); return 0;";
     }
 
-    private static Run swapOut(SourceDesign design, int granules) {
+    private static Run swapOut(SourceDesign design, int granules, Op... laterSteps) {
         Bounds bounds = Presets.get("tiny-adi").bounds().withGranules(granules);
-        MmId mm = new MmId(0);
-        Va va = new Va(0);
-        Pfn page = new Pfn(0);
-        List<Op> swapOut = List.of(
-                new Mmap(mm, va, 1, Prot.RW, true),
-                new Fault(mm, va, /* write= */ true, page),
-                new Reclaim.AddToSwap(page, new SlotId(0)),
-                new Reclaim.Unmap(mm, va, Alloc.OK, Alloc.OK));
+        List<Op> steps = new ArrayList<>(List.of(
+                new Mmap(MM, VA, 1, Prot.RW, true),
+                new Fault(MM, VA, /* write= */ true, PAGE),
+                new Reclaim.AddToSwap(PAGE, new SlotId(0)),
+                new Reclaim.Unmap(MM, VA, Alloc.OK, Alloc.OK)));
+        steps.addAll(List.of(laterSteps));
 
-        return Run.of(bounds, design, Compare.STATE, swapOut);
+        return Run.of(bounds, design, Compare.STATE, steps);
     }
 
     private static SourceDesign compileStore(Path tree, UnaryOperator<String> edit) throws Exception {
