@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -49,13 +48,8 @@ final class ImageFile {
 
     /** Reads and decompresses an image, and checks that it is complete and for arm64. */
     static byte[] read(Path file) {
-        try {
-            byte[] bytes = Files.readAllBytes(file);
-            if (readUnsigned(bytes, 0, Short.BYTES) == GZIP_MAGIC) {
-                try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-                    bytes = in.readAllBytes();
-                }
-            }
+        try (InputStream in = openUncompressed(file)) {
+            byte[] bytes = in.readAllBytes();
             if (readUnsigned(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
                 String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC
                         ? "; use " + BuiltKernel.IMAGE_IN_BUILD_TREE + " instead of vmlinux"
@@ -68,7 +62,7 @@ final class ImageFile {
             }
             return bytes;
         } catch (IOException e) {
-            throw new SetupException(file + ": cannot be read, " + e.getMessage(), e);
+            throw cannotRead(file, e);
         }
     }
 
@@ -78,13 +72,29 @@ final class ImageFile {
      * them.
      */
     static int extraMegabytesForPageSize(Path image) {
-        try (InputStream in = Files.newInputStream(image)) {
+        try (InputStream in = openUncompressed(image)) {
             byte[] header = in.readNBytes(FLAGS_AT + 1);
             boolean has16kPages = header.length > FLAGS_AT && (header[FLAGS_AT] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
             return has16kPages ? EXTRA_MEGABYTES_FOR_16K_PAGES : 0;
         } catch (IOException e) {
-            throw Directories.cannotWrite(image, e);
+            throw cannotRead(image, e);
         }
+    }
+
+    /** Opens an image, which may be compressed with gzip, and gives its uncompressed bytes. */
+    private static InputStream openUncompressed(Path image) throws IOException {
+        byte[] start;
+        try (InputStream in = Files.newInputStream(image)) {
+            start = in.readNBytes(Short.BYTES);
+        }
+        if (readUnsigned(start, 0, Short.BYTES) == GZIP_MAGIC) {
+            return new GZIPInputStream(new ByteArrayInputStream(Files.readAllBytes(image)));
+        }
+        return Files.newInputStream(image);
+    }
+
+    private static SetupException cannotRead(Path image, IOException e) {
+        return new SetupException(image + ": cannot be read, " + e.getMessage(), e);
     }
 
     /**

@@ -25,6 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reading kernel images and packages, without booting them. */
 class BuiltKernelTest {
+    // The flags in the header of an arm64 image, whose bits 1 and 2 give the page size.
+    private static final int FLAGS_AT = 24;
+    private static final byte FLAGS_4K_PAGES = 1 << 1;
+    private static final byte FLAGS_16K_PAGES = 2 << 1;
+
     private static final int SIZE = 512;
 
     @TempDir
@@ -151,6 +156,22 @@ class BuiltKernelTest {
             out.write(image());
         }
         assertThat(at(packed).release()).isEqualTo("6.12.0-rc1");
+    }
+
+    @Test
+    void readsThePageSizeOfACompressedImage() throws IOException {
+        assertThat(extraMegabytesOfCompressed(FLAGS_4K_PAGES)).isZero();
+        assertThat(extraMegabytesOfCompressed(FLAGS_16K_PAGES)).isPositive();
+    }
+
+    private int extraMegabytesOfCompressed(byte flags) throws IOException {
+        byte[] image = image();
+        image[FLAGS_AT] = flags;
+        Path packed = directory.resolve("Image.gz");
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
+            out.write(image);
+        }
+        return ImageFile.extraMegabytesForPageSize(packed);
     }
 
     @Test
