@@ -46,7 +46,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
             String reason = "with " + pageSize / 1024 + " KB pages, " + mistake.getMessage();
             return new RunnableCases(
                     parsed.withCases(List.of()),
-                    List.of(describeSkipped(parsed.cases().size(), reason)),
+                    List.of(describeSkipped(Litmus.families(parsed.cases()).size(), reason)),
                     List.of());
         }
         return select(forPageSize, whySkipped);

@@ -162,6 +162,16 @@ class LitmusTest {
         assertThatThrownBy(() -> test.forPageSize(4096)).hasMessageContaining("found va=-4");
     }
 
+    @Test
+    void theCasesOfAnyCountAsOneWhenThePageSizeDoesNotFit() {
+        Litmus test = parse("mmap va=cont-20; any");
+        assertThat(test.cases()).hasSizeGreaterThan(1);
+        assertThat(RunnableCases.of(test, 4096, anyCase -> null).skipped())
+                .singleElement()
+                .asString()
+                .startsWith("1 case skipped: with 4 KB pages");
+    }
+
     @ParameterizedTest
     @CsvSource({"cont-1..cont, cont, 4096, 16", "cont-1..cont, cont, 16384, 128", "'1,cont', cont, 4096, cont"})
     void aClaimCanBeLimitedByASize(String declared, String limit, int pageSize, String chosen) {
