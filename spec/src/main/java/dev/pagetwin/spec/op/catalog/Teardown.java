@@ -11,6 +11,7 @@ import dev.pagetwin.spec.op.swap.FreeSwap;
 import dev.pagetwin.spec.op.vma.Exit;
 import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
@@ -68,17 +69,24 @@ public final class Teardown {
         return slot == null ? null : new FlushSlot(slot);
     }
 
-    /** Names the pages and swap slots that are not free. A soft-offlined page is never freed, by design. */
+    /** Names the pages and swap slots that are not free, as in "page p0". */
     public static List<String> allocated(Machine m) {
-        List<String> allocated = new ArrayList<>();
+        return allocatedIds(m).stream()
+                .map(id -> (id instanceof Pfn ? "page " : "slot ") + id)
+                .toList();
+    }
+
+    /** The pages and swap slots that are not free. A soft-offlined page is never freed, by design. */
+    public static List<Id> allocatedIds(Machine m) {
+        List<Id> allocated = new ArrayList<>();
         m.folios().forEach((page, folio) -> {
             if (folio.lock() != FolioLock.OFFLINE) {
-                allocated.add("page " + page);
+                allocated.add(page);
             }
         });
         m.slots().forEach((id, slot) -> {
             if (slot.state() != SlotState.FREE) {
-                allocated.add("slot " + id);
+                allocated.add(id);
             }
         });
         return allocated;

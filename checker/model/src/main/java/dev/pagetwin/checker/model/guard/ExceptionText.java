@@ -23,6 +23,18 @@ public final class ExceptionText {
         return isThrownByJvm(e) ? e.getClass().getSimpleName() : typeAndMessage(e);
     }
 
+    /**
+     * The class name with which the {@link #stableText} begins, or empty if it begins with none. A name that is not
+     * ASCII gives an empty result too, because a counterexample file cannot record it.
+     */
+    public static String stableType(Throwable e) {
+        if (e instanceof LockRules.Violation || e instanceof HangDetector.Hang) {
+            return "";
+        }
+        String name = e.getClass().getSimpleName();
+        return name.chars().allMatch(c -> c < 128) ? name : "";
+    }
+
     static String typeAndMessage(Throwable e) {
         return e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + firstLineOfMessage(e));
     }

@@ -9,16 +9,12 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -169,12 +165,7 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
 
     /** The symbols of the pages, addresses and slots among the arguments of a step. */
     private static Set<String> symbolsOf(Op op) {
-        Set<String> symbols = new LinkedHashSet<>();
-        for (Id id : OpText.ids(op)) {
-            if (id instanceof Va || id instanceof Pfn || id instanceof SlotId || id instanceof Offset) {
-                symbols.add(id.symbol());
-            }
-        }
+        Set<String> symbols = new LinkedHashSet<>(ObjectSymbols.ofValue(OpText.ids(op)));
         // A step may include a racing access by another CPU. The address of that access counts too.
         PteRace race = Raced.accessDuring(op);
         if (race != null) {

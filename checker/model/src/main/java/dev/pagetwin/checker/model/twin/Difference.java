@@ -1,26 +1,42 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apiguardian.api.API;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One field in which specification and implementation differ.
  *
- * <p>The two values are text, as in a counterexample file, since a difference may have been read from such a file.
+ * <p>The two values are text, as in a counterexample file, since a difference may have been read from such a file. Two
+ * differences are equal if their places and values are equal, because a file records nothing else.
  *
  * @param place the field, such as {@code page p0 / tags}; {@link #path} gives it as text
  * @param spec the specification's value
  * @param impl the implementation's value
+ * @param implSymbols the symbols of the pages, addresses and slots in the implementation's value
+ * @param exceptionType for a crash, the simple name of the exception's class. Empty if the implementation's value does
+ *     not begin with a class name
+ * @param showsForeignValue whether a page holds data or tags that the program did not store, whether or not a step has
+ *     read them. A wrong 0 does not count
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
-public record Difference(StatePath place, String spec, String impl) {
+public record Difference(
+        StatePath place,
+        String spec,
+        String impl,
+        Set<String> implSymbols,
+        String exceptionType,
+        boolean showsForeignValue) {
     private static final String EARLIER_LOCK_ORDER = "earlier lock order";
 
     private static final String HEX_NUMBER = "[0-9a-f]+";
@@ -32,10 +48,77 @@ public record Difference(StatePath place, String spec, String impl) {
     /** The class name with which the text of an exception begins, as in {@code IllegalStateException: no slot}. */
     private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
 
+    /** The remark that a file may have after a tag: {@code in granule 7} or {@code (1 of 256 granules differs)}. */
+    private static final Pattern GRANULE_REMARK = Pattern.compile(" in granule .*| \\(.* granules .*");
+
+    public Difference {
+        implSymbols = Collections.unmodifiableSet(new LinkedHashSet<>(implSymbols));
+    }
+
+    // ---- reading the columns of a counterexample file
+
     /** A difference as a counterexample file has it; see {@link #path}. */
     public Difference(String path, String spec, String impl) {
         this(StatePath.read(path), spec, impl);
     }
+
+    /** A difference with values as a counterexample file has them. The other components are read from the values. */
+    public Difference(StatePath place, String spec, String impl) {
+        this(
+                place,
+                spec,
+                impl,
+                ObjectSymbols.in(impl),
+                readExceptionType(impl),
+                isForeignValue(place, withoutRemark(spec), withoutRemark(impl)));
+    }
+
+    private static String readExceptionType(String value) {
+        Matcher type = EXCEPTION_TYPE.matcher(value);
+        return type.lookingAt() ? String.valueOf(type.group(1)) : "";
+    }
+
+    private static String withoutRemark(String value) {
+        return GRANULE_REMARK.matcher(value).replaceFirst("");
+    }
+
+    // ---- building a difference in a running comparison
+
+    /** A difference that is no crash. */
+    static Difference of(StatePath place, String spec, String impl, Set<String> implSymbols) {
+        return new Difference(
+                place, spec, impl, implSymbols, /* exceptionType= */ "", isForeignValue(place, spec, impl));
+    }
+
+    /** A difference whose {@code impl} has free text of the code under test, which is searched for symbols. */
+    static Difference ofMessage(StatePath place, String spec, String impl) {
+        return of(place, spec, impl, ObjectSymbols.in(impl));
+    }
+
+    /** The difference for a crash. The exception's message is free text, which is searched for symbols. */
+    static Difference ofException(Throwable e) {
+        String text = ExceptionText.stableText(e);
+        return new Difference(
+                StatePath.EXCEPTION,
+                /* spec= */ "none",
+                text,
+                ObjectSymbols.in(text),
+                ExceptionText.stableType(e),
+                /* showsForeignValue= */ false);
+    }
+
+    /** Returns a copy whose path has one more part in front, which has the given label. */
+    Difference prefixedWith(String label) {
+        return new Difference(place.prefixedWith(label), spec, impl, implSymbols, exceptionType, showsForeignValue);
+    }
+
+    /** Returns a copy whose values end in these remarks. */
+    Difference withRemarks(String onSpec, String onImpl) {
+        return new Difference(
+                place, spec + " " + onSpec, impl + " " + onImpl, implSymbols, exceptionType, showsForeignValue);
+    }
+
+    // ---- queries
 
     /** The field as text, outermost component first, such as {@code page p0 / tags}. */
     public String path() {
@@ -50,17 +133,8 @@ public record Difference(StatePath place, String spec, String impl) {
     /** The {@link ObjectSymbols} of the pages, addresses and slots in the place and in the implementation's value. */
     public Set<String> symbols() {
         Set<String> symbols = new LinkedHashSet<>(place.symbols());
-        symbols.addAll(ObjectSymbols.in(impl));
+        symbols.addAll(implSymbols);
         return symbols;
-    }
-
-    /**
-     * For a crash, the simple name of the exception's class. Empty if the implementation's value does not begin with a
-     * class name.
-     */
-    public String exceptionType() {
-        Matcher type = EXCEPTION_TYPE.matcher(impl);
-        return type.lookingAt() ? String.valueOf(type.group(1)) : "";
     }
 
     /** Whether the step has returned a wrong tag or value to the program. A wrong 0 does not count. */
@@ -68,14 +142,8 @@ public record Difference(StatePath place, String spec, String impl) {
         return isResult() && spec.matches(HEX_NUMBER) && impl.matches(NON_ZERO_HEX_NUMBER);
     }
 
-    /**
-     * Whether a page holds data or tags that the program did not store, whether or not a step has read them. A wrong 0
-     * does not count.
-     */
-    public boolean showsForeignValue() {
-        // brief() may have added a remark such as "in granule 7", which is not part of the value.
-        String stored = LongTags.withoutRemark(spec);
-        String found = LongTags.withoutRemark(impl);
+    /** Computes {@link #showsForeignValue} from two values without remarks. */
+    private static boolean isForeignValue(StatePath place, String stored, String found) {
         boolean isContent = place.endsAt("tags") || place.endsAt("data");
         if (!isContent || !found.matches(HEX_NUMBER) || found.length() != stored.length()) {
             return false;
@@ -131,7 +199,8 @@ public record Difference(StatePath place, String spec, String impl) {
      */
     static Difference earlierLockOrder(int number, String order) {
         StatePath.Part part = new StatePath.Part(EARLIER_LOCK_ORDER, String.valueOf(number));
-        return new Difference(new StatePath(List.of(part)), "none", order);
+        StatePath place = StatePath.of(List.of(part), /* objects= */ List.of(), /* isLeak= */ false);
+        return ofMessage(place, "none", order);
     }
 
     /**
@@ -139,6 +208,19 @@ public record Difference(StatePath place, String spec, String impl) {
      */
     public boolean isContext() {
         return place.first().label().equals(EARLIER_LOCK_ORDER);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Difference difference
+                && place.equals(difference.place)
+                && spec.equals(difference.spec)
+                && impl.equals(difference.impl);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(place, spec, impl);
     }
 
     @Override

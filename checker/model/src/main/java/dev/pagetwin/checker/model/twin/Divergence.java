@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.impl.RepError;
 import java.util.ArrayList;
@@ -44,12 +43,11 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
      */
     static Divergence ofException(int step, Throwable e, List<String> broken) {
         if (e instanceof RepError) {
-            Difference inconsistency =
-                    new Difference(StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
+            Difference inconsistency = Difference.ofMessage(
+                    StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
             return new Divergence(FailureClass.REPRESENTATION, step, List.of(inconsistency), broken);
         }
-        List<Difference> differences =
-                new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", ExceptionText.stableText(e))));
+        List<Difference> differences = new ArrayList<>(List.of(Difference.ofException(e)));
         // If the design has taken two locks in the wrong order, add a line for each earlier order that conflicts.
         LockRules.Violation violation = LockRules.Violation.findAmongCauses(e);
         if (violation != null) {

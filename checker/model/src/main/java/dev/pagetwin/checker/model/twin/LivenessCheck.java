@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.ExceptionText;
 import dev.pagetwin.checker.model.twin.steps.ReachedState;
 import dev.pagetwin.checker.model.twin.steps.RemainingWork;
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -12,6 +13,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.catalog.Teardown;
+import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -194,11 +196,11 @@ public final class LivenessCheck<S extends Object> {
      *     {@link #stepsOfLastAttempt}, ends with the step that was tried last
      */
     private Stall exceptionStall(Liveness broken, List<Op> stepsTaken, Throwable e) {
-        String subject = appendSteps("next steps", stepsTaken);
+        StatePath subject = StatePath.named(appendSteps("next steps", stepsTaken));
         String outcome = ExceptionText.ABORTED_BY + ExceptionText.stableText(CaughtExceptions.findRealFailure(e));
         return new Stall(
                 broken,
-                new Difference(subject, /* spec= */ "completed", /* impl= */ outcome),
+                Difference.ofMessage(subject, /* spec= */ "completed", /* impl= */ outcome),
                 /* isProven= */ true,
                 stepsOfLastAttempt.get());
     }
@@ -222,9 +224,27 @@ public final class LivenessCheck<S extends Object> {
         String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
         String work = String.join(", ", Finishing.unfinished(stuck.machine()));
         String problem = (anyStepRuns ? "retried forever (" : "deadlocked (") + cause + ")";
-        String subject = appendSteps(work, stuck.stepsFromStart());
-        Difference difference = new Difference(subject, /* spec= */ "finished", /* impl= */ problem);
+        StatePath subject = StatePath.ofPhrase(
+                appendSteps(work, stuck.stepsFromStart()), busyObjects(stuck.machine()), /* isLeak= */ false);
+        Difference difference =
+                Difference.of(subject, /* spec= */ "finished", /* impl= */ problem, /* implSymbols= */ Set.of());
         return new Stall(Liveness.CALLS_FINISH, difference, isProven, stuck.stepsFromStart());
+    }
+
+    /** The processes and pages that {@link Finishing#unfinished} names. */
+    private static List<Id> busyObjects(Machine machine) {
+        List<Id> busy = new ArrayList<>();
+        machine.mms().forEach((process, mm) -> {
+            if (mm.call() != null) {
+                busy.add(process);
+            }
+        });
+        machine.folios().forEach((page, folio) -> {
+            if (Finishing.isBusy(folio)) {
+                busy.add(page);
+            }
+        });
+        return busy;
     }
 
     /**
@@ -235,7 +255,8 @@ public final class LivenessCheck<S extends Object> {
     private @Nullable Stall findLeak(ReachedState<S> end, @Nullable Op pendingStep) {
         List<String> left = new ArrayList<>(Teardown.allocated(end.machine()));
         // Saved tags are the copy of a swapped-out page's memory tags. They must be gone too.
-        stepper.leakedTags(end.state()).forEach(tags -> left.add("saved tags (" + tags + ")"));
+        List<String> leakedTags = stepper.leakedTags(end.state());
+        leakedTags.forEach(tags -> left.add("saved tags (" + tags + ")"));
         if (pendingStep != null) {
             // For example, "what munmap should free".
             left.add("what " + Ops.kindOf(pendingStep).name() + " should free");
@@ -243,8 +264,13 @@ public final class LivenessCheck<S extends Object> {
         if (left.isEmpty()) {
             return null;
         }
-        StatePath subject = StatePath.named(appendSteps(StatePath.MEMORY_IN_USE, end.stepsFromStart()));
-        Difference difference = new Difference(subject, /* spec= */ "none", /* impl= */ String.join(", ", left));
+        StatePath subject = StatePath.ofPhrase(
+                appendSteps(StatePath.MEMORY_IN_USE, end.stepsFromStart()),
+                /* objects= */ List.of(),
+                /* isLeak= */ true);
+        Set<String> symbols = ObjectSymbols.ofValue(List.of(Teardown.allocatedIds(end.machine()), leakedTags));
+        Difference difference =
+                Difference.of(subject, /* spec= */ "none", /* impl= */ String.join(", ", left), symbols);
         return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* isProven= */ true, end.stepsFromStart());
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -26,15 +27,10 @@ final class LongTags {
         boolean truncated = granules < difference.spec().length();
         String verb = differing.length == 1 ? "differs" : "differ";
         String count = differing.length + " of " + (truncated ? "the first " : "") + granules + " granules " + verb;
-        return new Difference(
-                difference.place(),
-                difference.spec().charAt(first) + " in granule " + first,
-                difference.impl().charAt(first) + " (" + count + ")");
-    }
-
-    /** A value without the remark that {@link #brief} adds: {@code 3} for {@code 3 in granule 7}. */
-    static String withoutRemark(String value) {
-        return value.replaceFirst(" in granule .*| \\(.* granules .*", "");
+        String specTag = difference.spec().substring(first, first + 1);
+        String implTag = difference.impl().substring(first, first + 1);
+        return Difference.of(difference.place(), specTag, implTag, /* implSymbols= */ Set.of())
+                .withRemarks("in granule " + first, "(" + count + ")");
     }
 
     /** See {@link Difference#hidesAmongEqualTags}. */

@@ -1,12 +1,19 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -19,9 +26,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A difference outside the state, as in the {@link #RESULT} of a step, has a path of a single part.
  *
  * @param parts the parts, outermost first; at least one
+ * @param symbols the symbols of the pages, addresses and slots along the path, outermost first
+ * @param processes the letters of the processes along the path
+ * @param isLeak whether the path names a leak: saved tags or memory that is never freed
  */
 @API(status = API.Status.EXPERIMENTAL, since = "4.0")
-public record StatePath(List<Part> parts) {
+public record StatePath(List<Part> parts, Set<String> symbols, Set<String> processes, boolean isLeak) {
     /** The result of a step. */
     static final StatePath RESULT = named("result");
 
@@ -60,11 +70,38 @@ public record StatePath(List<Part> parts) {
 
     public StatePath {
         parts = List.copyOf(parts);
+        symbols = Collections.unmodifiableSet(new LinkedHashSet<>(symbols));
+        processes = Set.copyOf(processes);
     }
 
-    /** A path of one part without a key. */
+    /** A path as a counterexample file has it. The file keeps only the text, so the rest is read from that. */
+    public StatePath(List<Part> parts) {
+        this(parts, ObjectSymbols.in(textOf(parts)), readProcesses(parts), readsAsLeak(parts.get(0)));
+    }
+
+    /**
+     * A path in a running comparison.
+     *
+     * @param objects the processes, pages, addresses and slots that the parts name, outermost first
+     */
+    static StatePath of(List<Part> parts, Collection<? extends Id> objects, boolean isLeak) {
+        Set<String> processes = new HashSet<>();
+        for (Id object : objects) {
+            if (object instanceof MmId) {
+                processes.add(object.symbol());
+            }
+        }
+        return new StatePath(parts, ObjectSymbols.ofValue(objects), processes, isLeak);
+    }
+
+    /** A path of one part without a key. The label names no object and no leak. */
     static StatePath named(String label) {
-        return new StatePath(List.of(new Part(label, "")));
+        return ofPhrase(label, /* objects= */ List.of(), /* isLeak= */ false);
+    }
+
+    /** A path of one part, whose label is a phrase about these objects, such as "p0 locked". */
+    static StatePath ofPhrase(String phrase, List<Id> objects, boolean isLeak) {
+        return of(List.of(new Part(phrase, "")), objects, isLeak);
     }
 
     /** Reads a path from a counterexample file, which has the format of {@link #toString}. */
@@ -80,11 +117,23 @@ public record StatePath(List<Part> parts) {
         return new StatePath(parts);
     }
 
-    /** Returns this path with one more part in front, which has the given label. */
+    private static Set<String> readProcesses(List<Part> parts) {
+        // A process is normally a key. But the label for work that cannot finish is a phrase, such as "A forking".
+        return parts.stream()
+                .flatMap(part -> Stream.of(part.toString().split(" ")))
+                .filter(word -> word.matches("[A-Z]"))
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean readsAsLeak(Part first) {
+        return first.label().equals(LEAKED_TAGS) || first.label().startsWith(MEMORY_IN_USE);
+    }
+
+    /** Returns this path with one more part in front, which has the given label. The result names no leak. */
     StatePath prefixedWith(String label) {
         List<Part> longer = new ArrayList<>(parts);
         longer.add(0, new Part(label, ""));
-        return new StatePath(longer);
+        return new StatePath(longer, symbols, processes, /* isLeak= */ false);
     }
 
     /** The outermost part. */
@@ -121,23 +170,9 @@ public record StatePath(List<Part> parts) {
         return first().label().equals(label) && !first().key().isEmpty();
     }
 
-    /** Whether the path names a leak: saved tags or memory that is never freed. */
-    public boolean isLeak() {
-        return first().label().equals(LEAKED_TAGS) || first().label().startsWith(MEMORY_IN_USE);
-    }
-
-    /** The {@link ObjectSymbols} of the pages, addresses and slots along the path, outermost first. */
-    public Set<String> symbols() {
-        // Search the whole text, because a label can contain symbols too; see mentions().
-        return ObjectSymbols.in(toString());
-    }
-
     /** Whether a process, page, address or slot with this symbol lies on the path. */
     public boolean mentions(String symbol) {
-        // A symbol is normally a key. But the label for work that cannot finish is a phrase, such as "p0 locked".
-        return parts.stream()
-                .anyMatch(part -> part.key().equals(symbol)
-                        || List.of(part.label().split(" ")).contains(symbol));
+        return symbols.contains(symbol) || processes.contains(symbol);
     }
 
     /**
@@ -164,6 +199,10 @@ public record StatePath(List<Part> parts) {
 
     @Override
     public String toString() {
+        return textOf(parts);
+    }
+
+    private static String textOf(List<Part> parts) {
         return parts.stream().map(Part::toString).collect(Collectors.joining(SEPARATOR));
     }
 }

@@ -19,6 +19,7 @@ import dev.pagetwin.spec.refinement.TagSaveFailures;
 import dev.pagetwin.spec.refinement.ToleratedViolations;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -225,7 +226,8 @@ public final class StepChecker {
     private List<Difference> differences(AllowedOutcome allowed, Result implResult, ObservedState implAfter) {
         List<Difference> differences = new ArrayList<>();
         if (!implResult.equals(allowed.result())) {
-            differences.add(new Difference(StatePath.RESULT, allowed.result().text(), implResult.text()));
+            differences.add(Difference.of(
+                    StatePath.RESULT, allowed.result().text(), implResult.text(), /* implSymbols= */ Set.of()));
         }
         if (compare != Compare.RESULTS) {
             differences.addAll(impl.differences(allowed.machine(), implAfter));
@@ -259,7 +261,11 @@ public final class StepChecker {
         JudgedStep judged = judgeFinishedStep(op, before, impl.run(op), number);
 
         if (judged.divergence() == null && beforeRejection != null && !beforeRejection.equals(kernel.snapshot())) {
-            changes.add(new Difference("internal state", /* spec= */ "as before the rejection", /* impl= */ "changed"));
+            changes.add(Difference.of(
+                    StatePath.named("internal state"),
+                    /* spec= */ "as before the rejection",
+                    /* impl= */ "changed",
+                    /* implSymbols= */ Set.of()));
         }
         return changes.isEmpty() ? judged : judged.withDifferences(changes, number);
     }
@@ -267,7 +273,7 @@ public final class StepChecker {
     private List<Difference> changesSincePreviousStep(Machine spec) {
         List<Difference> changes = new ArrayList<>();
         for (Difference change : impl.differences(spec, impl.readStateAndAccounting(spec))) {
-            changes.add(new Difference(change.place().prefixedWith("between steps"), change.spec(), change.impl()));
+            changes.add(change.prefixedWith("between steps"));
         }
         return changes;
     }

@@ -1,12 +1,15 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.model.twin.StatePath.Part;
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import dev.pagetwin.checker.model.twin.text.Records;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
 import java.lang.reflect.RecordComponent;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,6 +45,9 @@ final class TreeDiff {
             "waits", "needsTagStorage");
 
     private final List<Difference> found = new ArrayList<>();
+
+    /** The keys of the map entries that are being compared, outermost first. */
+    private final Deque<Id> keys = new ArrayDeque<>();
 
     private TreeDiff() {}
 
@@ -82,7 +88,9 @@ final class TreeDiff {
         if (!isLeaf && spec instanceof Record specRecord && impl instanceof Record implRecord) {
             compareRecords(childPath, specRecord, implRecord);
         } else {
-            found.add(new Difference(new StatePath(childPath), ValueText.text(spec), ValueText.text(impl)));
+            boolean isLeak = childPath.get(0).label().equals(StatePath.LEAKED_TAGS);
+            StatePath place = StatePath.of(childPath, keys, isLeak);
+            found.add(Difference.of(place, ValueText.text(spec), ValueText.text(impl), ObjectSymbols.ofValue(impl)));
         }
     }
 
@@ -92,8 +100,10 @@ final class TreeDiff {
      */
     private void compareMaps(List<Part> path, String entryLabel, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
-            String symbol = spec.universe().get(i).symbol();
-            compareValues(path, new Part(entryLabel, symbol), value(spec, i), value(impl, i));
+            Id key = spec.universe().get(i);
+            keys.addLast(key);
+            compareValues(path, new Part(entryLabel, key.symbol()), value(spec, i), value(impl, i));
+            keys.removeLast();
         }
     }
 
