@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.design.trace;
 
 import dev.pagetwin.checker.design.guard.ClassOrigin;
-import dev.pagetwin.checker.model.code.TracedCall;
+import dev.pagetwin.checker.model.code.TracedCall.Origin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -26,14 +26,13 @@ import org.objectweb.asm.tree.MethodNode;
  * </ul>
  *
  * @param text the file and line, such as {@code Pool.java:17}, or a phrase such as "not implemented"
- * @param byUser whether the location is in the user's code, and not in a superclass from pagetwin
+ * @param origin whose code is at the location
  */
-record CallSourceLocation(String text, boolean byUser) {
-    static final CallSourceLocation NOT_IMPLEMENTED =
-            new CallSourceLocation(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
+record CallSourceLocation(String text, Origin origin) {
+    static final CallSourceLocation NOT_IMPLEMENTED = new CallSourceLocation("not implemented", Origin.MISSING);
 
     /** Stands in for a location that was not looked up, or could not be found. */
-    static final CallSourceLocation UNKNOWN = new CallSourceLocation("", /* byUser= */ false);
+    static final CallSourceLocation UNKNOWN = new CallSourceLocation("", Origin.OTHER);
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
@@ -52,8 +51,8 @@ record CallSourceLocation(String text, boolean byUser) {
                 return NOT_IMPLEMENTED;
             }
             return isUserClass(owner, design)
-                    ? new CallSourceLocation(firstLine(owner, hook), /* byUser= */ true)
-                    : new CallSourceLocation(TracedCall.INHERITED + owner.getSimpleName(), /* byUser= */ false);
+                    ? new CallSourceLocation(firstLine(owner, hook), Origin.USER)
+                    : new CallSourceLocation("inherited from " + owner.getSimpleName(), Origin.INHERITED);
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }
@@ -95,10 +94,10 @@ record CallSourceLocation(String text, boolean byUser) {
         List<StackWalker.StackFrame> frames = STACK.walk(CallSourceLocation::framesOfRunningHook);
         for (StackWalker.StackFrame frame : frames) {
             if (isUserClass(frame.getDeclaringClass(), design)) {
-                return ofFrame(frame, /* byUser= */ true);
+                return ofFrame(frame, Origin.USER);
             }
         }
-        return frames.isEmpty() ? UNKNOWN : ofFrame(frames.get(0), /* byUser= */ false);
+        return frames.isEmpty() ? UNKNOWN : ofFrame(frames.get(0), Origin.OTHER);
     }
 
     /**
@@ -120,9 +119,9 @@ record CallSourceLocation(String text, boolean byUser) {
                 .toList();
     }
 
-    private static CallSourceLocation ofFrame(StackWalker.StackFrame frame, boolean byUser) {
+    private static CallSourceLocation ofFrame(StackWalker.StackFrame frame, Origin origin) {
         return new CallSourceLocation(
-                formatLine(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), byUser);
+                formatLine(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()), origin);
     }
 
     /** Whether a stack frame of this class exists only because calls are recorded. */

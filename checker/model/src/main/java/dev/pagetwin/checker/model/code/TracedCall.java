@@ -19,8 +19,8 @@ import java.util.Set;
  * @param text the call with its arguments and result, such as {@code tagged(pfn=p0) = true}
  * @param operands the pages, addresses and slots that the call is about
  * @param place the file and line where the hook is defined, or where the service was called. If there is no such line,
- *     a text that says why, such as {@link #NOT_IMPLEMENTED}
- * @param byUser whether that place is in the user's code
+ *     a text that says why, such as "not implemented"
+ * @param origin whose code is at that place
  * @param threw whether the call ended in an exception
  * @param lostRace whether the call is a {@code compareAndExchange} that did not find the expected PTE, and so wrote
  *     nothing
@@ -35,18 +35,24 @@ public record TracedCall(
         String text,
         Operands operands,
         String place,
-        boolean byUser,
+        Origin origin,
         boolean threw,
         boolean lostRace,
         List<TracedCall> services,
         int unrecorded,
         List<FieldChange> changes,
         int events) {
-    /** The {@link #place} of an optional hook that the design lacks. */
-    public static final String NOT_IMPLEMENTED = "not implemented";
-
-    /** Begins the {@link #place} of a hook that the design inherits from pagetwin. The name of the class follows. */
-    public static final String INHERITED = "inherited from ";
+    /** Whose code is at the {@link #place} of a call. */
+    public enum Origin {
+        /** The user's code. */
+        USER,
+        /** A hook that the design inherits from pagetwin. */
+        INHERITED,
+        /** An optional hook that the design lacks. */
+        MISSING,
+        /** A service call from pagetwin's code or from an unknown line, or an event on another CPU. */
+        OTHER
+    }
 
     /**
      * What a call is about. Objects are named by their symbols, such as {@code p0} or {@code s3}.
@@ -65,7 +71,7 @@ public record TracedCall(
                 text,
                 new Operands(symbols, /* firstArgument= */ Set.of(), /* process= */ "", /* hasResult= */ false),
                 /* place= */ "another CPU",
-                /* byUser= */ false,
+                Origin.OTHER,
                 /* threw= */ false,
                 /* lostRace= */ false,
                 /* services= */ List.of(),
@@ -80,9 +86,14 @@ public record TracedCall(
         return ofOtherCpu(event, Set.of(va.symbol()));
     }
 
+    /** Whether the {@link #place} is in the user's code. */
+    public boolean byUser() {
+        return origin == Origin.USER;
+    }
+
     /** Whether the design lacks this optional hook. */
     public boolean isMissing() {
-        return place.equals(NOT_IMPLEMENTED);
+        return origin == Origin.MISSING;
     }
 
     /**
@@ -95,7 +106,7 @@ public record TracedCall(
 
     /** Whether the design inherits this hook from pagetwin. */
     public boolean isInherited() {
-        return place.startsWith(INHERITED);
+        return origin == Origin.INHERITED;
     }
 
     /** Whether this records an event on another CPU instead of a call. */
