@@ -4,7 +4,6 @@ import dev.pagetwin.checker.design.inspect.ObjectText;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -39,6 +38,25 @@ final class CallFormatter {
     /** The size of the modelled machine: its numbers of processes, swap slots and so on. */
     private final Bounds bounds;
 
+    /**
+     * An argument or a result.
+     *
+     * @param symbols the frames, slots, addresses and offsets that the text names
+     */
+    private record FormattedValue(String text, Set<String> symbols) {
+        static FormattedValue plain(String text) {
+            return new FormattedValue(text, Set.of());
+        }
+
+        static FormattedValue ofSymbol(String symbol) {
+            return new FormattedValue(symbol, Set.of(symbol));
+        }
+
+        FormattedValue between(String before, String after) {
+            return new FormattedValue(before + text + after, symbols);
+        }
+    }
+
     CallFormatter(Bounds bounds) {
         this.bounds = bounds;
     }
@@ -56,7 +74,9 @@ final class CallFormatter {
             // If the call has found no tags, its buffer still holds the tags of some other page. Omit the buffer then.
             boolean isStaleBuffer = name.equals(TAGS_OUT) && !Boolean.TRUE.equals(completion.result());
             if (!isStaleBuffer) {
-                text.add(name + "=" + formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
+                text.add(name + "="
+                        + formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i])
+                                .text());
             }
         }
         Throwable thrown = completion.thrown();
@@ -66,16 +86,16 @@ final class CallFormatter {
         if (method.getReturnType() == void.class) {
             return text.toString();
         }
-        return text + " = " + formatResult(method, completion);
+        return text + " = " + formatResult(method, completion).text();
     }
 
-    private String formatResult(Method method, Invocation.Completion completion) {
+    private FormattedValue formatResult(Method method, Invocation.Completion completion) {
         return formatValue(/* name= */ "", method.getAnnotatedReturnType(), completion.result());
     }
 
     /**
      * Lists the objects that a call is about: the frames, slots, addresses and processes in its arguments and result.
-     * Each object is given by its symbol, such as {@code p1}. The symbols are picked out of the formatted values.
+     * Each object is given by its symbol, such as {@code p1}.
      */
     TracedCall.Operands operands(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
@@ -85,16 +105,16 @@ final class CallFormatter {
         String process = ""; // stays empty unless the first argument is a process
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            String value = formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
-            symbols.addAll(ObjectSymbols.in(value));
+            FormattedValue value = formatValue(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
+            symbols.addAll(value.symbols());
             if (i == 0) {
-                symbolsOfFirstArgument = ObjectSymbols.in(value);
-                process = name.equals("mm") ? value : "";
+                symbolsOfFirstArgument = value.symbols();
+                process = name.equals("mm") ? value.text() : "";
             }
         }
         boolean returnsValue = !completion.threw() && method.getReturnType() != void.class;
         if (returnsValue) {
-            symbols.addAll(ObjectSymbols.in(formatResult(method, completion)));
+            symbols.addAll(formatResult(method, completion).symbols());
         }
         boolean hasResult = returnsValue || completion.threw();
         return new TracedCall.Operands(symbols, symbolsOfFirstArgument, process, hasResult);
@@ -111,9 +131,11 @@ final class CallFormatter {
     }
 
     /** Formats an argument or a result. {@code name} is the parameter's name, or empty for a result. */
-    private String formatValue(String name, AnnotatedType type, @Nullable Object value) {
+    private FormattedValue formatValue(String name, AnnotatedType type, @Nullable Object value) {
         if (value instanceof Long pte) {
-            return pte == PteCodec.NONE ? "none" : "[" + describePte(pte) + "]";
+            return pte == PteCodec.NONE
+                    ? FormattedValue.plain("none")
+                    : describePte(pte).between("[", "]");
         }
         if (value instanceof Integer number && number >= 0) {
             return formatNumber(name, type, number);
@@ -125,51 +147,58 @@ final class CallFormatter {
                 digits.append(isValidTag ? Character.forDigit(tag, 16) : '?');
             }
             // Abbreviate long runs of the same digit.
-            return RunLengths.ofTags(digits.toString());
+            return FormattedValue.plain(RunLengths.ofTags(digits.toString()));
         }
-        return ObjectText.of(value);
+        return FormattedValue.plain(ObjectText.of(value));
     }
 
-    private String formatNumber(String name, AnnotatedType type, int number) {
+    private FormattedValue formatNumber(String name, AnnotatedType type, int number) {
         if (type.isAnnotationPresent(PfnNo.class)) {
-            return "p" + number;
+            return FormattedValue.ofSymbol("p" + number);
         }
         if (type.isAnnotationPresent(SlotNo.class)) {
-            return "s" + number;
+            return FormattedValue.ofSymbol("s" + number);
         }
         if (type.isAnnotationPresent(VpnNo.class) || name.equals("va")) {
-            return "v" + number;
+            return FormattedValue.ofSymbol("v" + number);
         }
         if ((name.equals("mm") || name.equals("child")) && number < bounds.mms()) {
-            return MmId.of(number).symbol();
+            return FormattedValue.plain(MmId.of(number).symbol());
         }
-        return (name.equals("offset") ? "o" : "") + number;
+        if (name.equals("offset")) {
+            return FormattedValue.ofSymbol("o" + number);
+        }
+        return FormattedValue.plain(String.valueOf(number));
     }
 
     /**
      * Describes a PTE, for example as {@code swap s0 exclusive}. The flag "waiting" means that the PTE is inaccessible
      * until memory has been reserved for the page's tags.
      */
-    private String describePte(long pte) {
+    private FormattedValue describePte(long pte) {
         if (PteCodec.isMigration(pte)) {
-            return "migrating p" + PteCodec.migrationPfn(pte);
+            return FormattedValue.ofSymbol("p" + PteCodec.migrationPfn(pte)).between("migrating ", "");
         }
         if (PteCodec.isSwap(pte)) {
             // A swap entry has a device (its "type") and an offset. The symbols number the slots of all devices in a
             // row.
             int slotsPerDevice = bounds.slots() / bounds.devices();
             int slot = PteCodec.swapType(pte) * slotsPerDevice + PteCodec.swapOffset(pte);
-            return "swap s" + slot + (PteCodec.swapExclusive(pte) ? " exclusive" : "");
+            return FormattedValue.ofSymbol("s" + slot)
+                    .between("swap ", PteCodec.swapExclusive(pte) ? " exclusive" : "");
         }
         if (!PteCodec.isMapped(pte)) {
-            return "0x" + Long.toHexString(pte);
+            return FormattedValue.plain("0x" + Long.toHexString(pte));
         }
-        String page = PteCodec.isZero(pte) ? "zero page" : "p" + PteCodec.pfn(pte);
-        return page + " " + ValueText.text(PteCodec.prot(pte))
+        FormattedValue page = PteCodec.isZero(pte)
+                ? FormattedValue.plain("zero page")
+                : FormattedValue.ofSymbol("p" + PteCodec.pfn(pte));
+        String flags = ValueText.text(PteCodec.prot(pte))
                 + (PteCodec.isTagged(pte) ? " tagged" : "")
                 + (PteCodec.isDirty(pte) ? " dirty" : "")
                 + (PteCodec.isYoung(pte) ? "" : " old")
                 + (PteCodec.isWaiting(pte) ? " waiting" : "")
                 + (PteCodec.isCont(pte) ? " PTE_CONT" : "");
+        return page.between("", " " + flags);
     }
 }

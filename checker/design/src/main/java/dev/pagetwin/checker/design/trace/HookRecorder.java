@@ -104,6 +104,7 @@ public final class HookRecorder implements CallTracer {
     @Override
     public void lockIsBusy(Supplier<String> lock) {
         if (isRecording()) {
+            // The name is free text, made of names in the design's own code, and it may mention a page or a slot.
             String name = lock.get();
             services.addInterference(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
         }
