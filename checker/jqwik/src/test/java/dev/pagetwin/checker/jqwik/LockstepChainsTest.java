@@ -140,7 +140,7 @@ class LockstepChainsTest {
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
         assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
         assertThat(file.counterexample().minimal().from()).as("after jqwik").isLessThan(15);
-        assertThat(new Replay(Run::of).findings(file, BUGGY, Designs.reference()))
+        assertThat(new Replay(Run::of).findings(file.counterexample(), BUGGY, Designs.reference()))
                 .isEmpty();
     }
 

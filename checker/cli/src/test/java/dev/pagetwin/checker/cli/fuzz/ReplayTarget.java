@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.cli.fuzz;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Replay;
@@ -13,7 +12,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Replaying and shrinking whatever the parser reads, as the commands do it. */
@@ -48,8 +46,7 @@ final class ReplayTarget implements FuzzTarget {
         if (design == null || ReplayCost.costOfReplay(cex) > MAX) {
             return false;
         }
-        CexFile file = new CexFile("some/file.cex", new String(repaired, StandardCharsets.UTF_8), cex);
-        replay.findings(file, design, Designs.reference()).forEach(OneLine::check);
+        replay.findings(cex, design, Designs.reference()).forEach(OneLine::check);
         Divergence found =
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         if (cex.steps().size() <= MAX_SHRUNK

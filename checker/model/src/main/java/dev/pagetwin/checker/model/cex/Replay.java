@@ -45,16 +45,16 @@ public final class Replay {
     }
 
     /**
-     * Runs the three checks, and returns the findings, each prefixed with the file name. For check 3, a shorter run
-     * still fails if it gets the recorded kind of failure, and violates the recorded properties.
+     * Runs the three checks, and returns the findings. For check 3, a shorter run still fails if it gets the recorded
+     * kind of failure, and violates the recorded properties.
      *
      * @param buggy the design that should fail
      * @param reference the design that should pass
      */
-    public List<String> findings(CexFile file, Design buggy, Design reference) {
-        Divergence recorded = file.counterexample().divergence();
+    public List<String> findings(Counterexample cex, Design buggy, Design reference) {
+        Divergence recorded = cex.divergence();
         FailureIdentity sameFailure = FailureIdentity.of(recorded).withViolatedProperties(recorded.broken());
-        return findings(file, buggy, reference, sameFailure);
+        return findings(cex, buggy, reference, sameFailure);
     }
 
     /**
@@ -62,15 +62,12 @@ public final class Replay {
      *
      * @param failure the failure that must disappear when any step is removed
      */
-    public List<String> findings(CexFile file, Design buggy, Design reference, FailureIdentity failure) {
+    public List<String> findings(Counterexample cex, Design buggy, Design reference, FailureIdentity failure) {
         List<String> findings = new ArrayList<>();
-        Counterexample cex = file.counterexample();
         checkBuggyDesign(cex, buggy, findings);
         checkReference(cex, reference, findings);
         checkMinimality(cex, buggy, failure, findings);
-        return findings.stream()
-                .map(finding -> CexTextRules.printable(file.name() + ": " + finding))
-                .toList();
+        return findings.stream().map(CexTextRules::printable).toList();
     }
 
     /** Check 1: compares the run on the buggy design with the file, field by field. */

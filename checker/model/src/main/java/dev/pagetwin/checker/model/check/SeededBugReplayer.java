@@ -49,9 +49,8 @@ final class SeededBugReplayer {
         CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLongToReplay(cex));
         // findings() is the strict check, which lists every difference from the file. reproduces() is the lenient
         // check, which tests only the results and the failure.
-        List<String> problems = verifier.findings(file, design, Designs.reference());
-        // Each problem starts with the file's name, which the result already has.
-        String message = String.join("; ", problems).replace(file.name() + ": ", "");
+        List<String> problems = verifier.findings(cex, design, Designs.reference());
+        String message = String.join("; ", problems);
         if (!problems.isEmpty() && !Reproduction.reproduces(cex, design, Designs.reference())) {
             // The signature is the text by which a user can list this failure as known.
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))

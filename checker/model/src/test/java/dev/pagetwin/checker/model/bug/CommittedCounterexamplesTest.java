@@ -46,7 +46,7 @@ class CommittedCounterexamplesTest {
                     FailureIdentity keep = new FailureIdentity(cex.divergence().failure(), bug.propertiesToBreak());
                     assertThat(bug.file()).hasFileName(cex.id() + Counterexamples.EXTENSION);
                     assertThat(file.text()).isEqualTo(Counterexamples.print(cex));
-                    assertThat(new Replay(Run::of).findings(file, bug.design(), Designs.reference(), keep))
+                    assertThat(new Replay(Run::of).findings(cex, bug.design(), Designs.reference(), keep))
                             .isEmpty();
                 }));
     }

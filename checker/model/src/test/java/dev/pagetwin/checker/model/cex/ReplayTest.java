@@ -78,7 +78,7 @@ class ReplayTest {
     }
 
     private List<String> findings(Counterexample cex) {
-        return replay.findings(new CexFile("x/good.cex", Counterexamples.print(cex), cex), BUGGY, REFERENCE);
+        return replay.findings(cex, BUGGY, REFERENCE);
     }
 
     private static Counterexample with(Counterexample cex, UnaryOperator<Divergence> change) {
@@ -97,18 +97,15 @@ class ReplayTest {
 
     @Test
     void reportsABugThatNoLongerReproduces() {
-        CexFile file = new CexFile("x/good.cex", Counterexamples.print(good), good);
-        assertThat(replay.findings(file, REFERENCE, REFERENCE))
-                .containsExactly("x/good.cex: on reference, all steps agree; the file says: "
+        assertThat(replay.findings(good, REFERENCE, REFERENCE))
+                .containsExactly("on reference, all steps agree; the file says: "
                         + "diverges at step 4: toy: spec right, impl wrong");
     }
 
     @Test
     void aReferenceThatFailsIsFound() {
-        CexFile file = new CexFile("x/good.cex", Counterexamples.print(good), good);
-        assertThat(replay.findings(file, BUGGY, BUGGY))
-                .containsExactly(
-                        "x/good.cex: on buggy, which should agree, it diverges at step 4: toy: spec right, impl wrong");
+        assertThat(replay.findings(good, BUGGY, BUGGY))
+                .containsExactly("on buggy, which should agree, it diverges at step 4: toy: spec right, impl wrong");
     }
 
     @Test
@@ -120,9 +117,9 @@ class ReplayTest {
                         List.of(new Difference("toy", "right", "left"), new Difference("more", "1", "2")), d.broken()));
         assertThat(findings(other))
                 .containsExactly(
-                        "x/good.cex: on buggy, difference 1 is toy: spec right, impl wrong; "
+                        "on buggy, difference 1 is toy: spec right, impl wrong; "
                                 + "the file says toy: spec right, impl left",
-                        "x/good.cex: on buggy, difference 2 is none; the file says more: spec 1, impl 2");
+                        "on buggy, difference 2 is none; the file says more: spec 1, impl 2");
     }
 
     @Test
@@ -131,8 +128,8 @@ class ReplayTest {
                 with(good, d -> new Divergence(FailureClass.CRASH, d.step(), d.differences(), List.of("NoLostTags")));
         assertThat(findings(other))
                 .containsExactly(
-                        "x/good.cex: on buggy, verdict is diverges; the file says crashes",
-                        "x/good.cex: on buggy, breaks is none; the file says NoLostTags");
+                        "on buggy, verdict is diverges; the file says crashes",
+                        "on buggy, breaks is none; the file says NoLostTags");
     }
 
     @Test
@@ -147,25 +144,24 @@ class ReplayTest {
                 good.divergence().broken());
         Counterexample other = good.withRun(new Run(longer, run.results(), late), new Minimal(5, 9, Claim.ONE_MINIMAL));
         assertThat(findings(other))
-                .contains("x/good.cex: on buggy, step is 4; the file says 5")
-                .contains("x/good.cex: step 4 can be dropped", "x/good.cex: step 5 can be dropped");
+                .contains("on buggy, step is 4; the file says 5")
+                .contains("step 4 can be dropped", "step 5 can be dropped");
     }
 
     @Test
     void anotherResultOfTheSpecificationIsFound() {
         String text = Counterexamples.print(good).replaceFirst("= ok", "= rejected no-such-mm");
-        assertThat(replay.findings(new CexFile("good.cex", text, parsed(text)), BUGGY, REFERENCE))
-                .containsExactly(
-                        "good.cex: the specification's result of step 1 is ok; the file says rejected no-such-mm");
+        assertThat(replay.findings(parsed(text), BUGGY, REFERENCE))
+                .containsExactly("the specification's result of step 1 is ok; the file says rejected no-such-mm");
     }
 
     @Test
     void aStepThatCanBeDroppedAndAWrongCountAreFound() {
         List<Op> ops = new ArrayList<>(STEPS);
         ops.add(2, STEPS.get(0));
-        assertThat(findings(counterexample(ops))).containsExactly("x/good.cex: step 3 can be dropped");
+        assertThat(findings(counterexample(ops))).containsExactly("step 3 can be dropped");
         assertThat(findings(good.withMinimal(new Minimal(3, null, Claim.SHORTEST))))
-                .containsExactly("x/good.cex: the number of steps is 4; the file says 3");
+                .containsExactly("the number of steps is 4; the file says 3");
     }
 
     private static Counterexample parsed(String text) {

@@ -74,7 +74,7 @@ class LivenessTest {
         String text = Counterexamples.print(ExhaustiveTraceSimplifier.toCounterexample(
                 design, result.compareForReplay(), null, preset, result.failingSteps()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
-        assertThat(new Replay(Run::of).findings(file, design, Designs.reference()))
+        assertThat(new Replay(Run::of).findings(file.counterexample(), design, Designs.reference()))
                 .isEmpty();
         assertThat(TargetReplay.of(file.counterexample(), design, Compare.REFINEMENT)
                         .divergence())
