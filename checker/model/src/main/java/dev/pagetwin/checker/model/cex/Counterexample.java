@@ -177,7 +177,8 @@ public record Counterexample(
 
     /** Whether the counterexample still has its generated title, which only repeats the failure. */
     public boolean isUntitled() {
-        // A generated title is the divergence's summary, which starts with the kind of failure and " at step ".
+        // A generated title is the divergence's summary, which starts with the kind of failure and " at step ". The
+        // title is free text that a user may edit in the file, and no other field says whether that has happened.
         return title.startsWith(divergence.failure().verdict() + " at step ");
     }
 

@@ -54,7 +54,10 @@ public sealed interface Harm {
             return FIELD_WITH_OPTIONAL_KEY.matcher(description).matches();
         }
 
-        /** Whether the description is about a block of the memory that is set aside to store tags. */
+        /**
+         * Whether the description is about a block of the memory that is set aside to store tags. This is a guess from
+         * free text: the code under test reports each leak as a string, and a counterexample file keeps only that.
+         */
         public boolean isBlock() {
             return description.startsWith("block ");
         }
