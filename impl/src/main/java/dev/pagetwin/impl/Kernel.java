@@ -101,7 +101,8 @@ public final class Kernel extends KernelPaths {
     /**
      * Prepares another CPU's access to a page, which is to race with a step. The access happens just before one of the
      * step's reads or writes of a PTE. For example, with {@code beforeWrite} true and {@code number} 2, it happens
-     * before the step's second write.
+     * before the step's second write. The exception is a lockless read with {@code beforeWrite} false: then the step
+     * runs just before one of the other CPU's reads.
      *
      * @param beforeWrite true if the access happens before a write, false if before a read
      * @param number which of the writes or reads, counted from 1

@@ -23,9 +23,7 @@ public record KernelCheck(Basis basis, String text) {
     /** Checked like {@link #PAGES}, but on the tags that the kernel has saved for swapped pages, if there are any. */
     public static final KernelCheck SAVED_TAGS = new KernelCheck(Basis.SAVED_TAGS, ON_STATE);
 
-    /**
-     * The property is checked on the calling process's page tables, by the class {@code PageTables} in checker/linux.
-     */
+    /** The property is checked on the calling process's page tables, and on what it reads through them. */
     public static final KernelCheck PAGE_TABLES =
             new KernelCheck(Basis.ANY_KERNEL, "on the caller's page tables, and what it reads through them");
 

@@ -13,7 +13,7 @@ import org.apiguardian.api.API;
  * @param scrub whether zeroing a page always zeroes its tags too, as on SPARC. If false, the tags are zeroed only for a
  *     page of a tagged VMA. The model leaves out that a SPARC process can switch tagging (ADI) off again
  * @param claim when the kernel takes back the RAM for tags, on a machine that lends this RAM to data. See {@link Claim}
- * @param cpu the CPU's features, which matter only with contpte
+ * @param cpu the CPU's features
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim, Cpu cpu) {
@@ -40,8 +40,8 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
         /** Once per folio, after the last PTE is gone, before the data is written ({@code arch_prepare_to_swap}). */
         WRITEBACK,
         /**
-         * Once per PTE, before the swap entry is installed ({@code arch_unmap_one}). A shmem page gets no swap entries,
-         * so its tags are saved when it moves to the swap cache.
+         * Once per PTE, before the swap entry is installed ({@code arch_unmap_one}). A shmem page's PTEs are only
+         * cleared, so its tags are saved when it moves to the swap cache.
          */
         UNMAP
     }

@@ -110,7 +110,8 @@ public interface ArchEnv {
     boolean slotFree(@SlotNo int slot);
 
     /**
-     * {@code SWAP_HAS_CACHE}: the slot's page is in the swap cache, or a fault that bypasses the cache is reading it.
+     * {@code SWAP_HAS_CACHE}: the slot's page is in the swap cache, a fault that bypasses the cache is reading it, or
+     * the slot waits in the swap slot cache.
      */
     boolean slotHasCache(@SlotNo int slot);
 }

@@ -23,7 +23,7 @@ import java.util.Set;
  * <ol>
  *   <li>They read once what cannot change during the run, such as the VMA flags and whether any page is pinned.
  *   <li>A <em>fast loop</em> handles the most common case, without calling an arch hook. It runs only if the arch code
- *       gives {@link Guarantee}s that the hooks would do nothing.
+ *       gives {@link Guarantee}s that make the hooks unnecessary.
  *   <li>Where the fast loop stops, a method such as {@code forkOne} or {@code zapOne} handles one PTE with all checks
  *       and hooks, and the fast loop resumes. If that method refuses the PTE too, the run ends.
  *   <li>They update the PTE counters. The page tables count the present PTEs and the swap entries in each block of

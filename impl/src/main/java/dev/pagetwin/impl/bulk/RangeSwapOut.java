@@ -66,7 +66,7 @@ final class RangeSwapOut {
         return ResultCode.OK;
     }
 
-    /** The first present PTE or migration entry in a range that may be empty, or {@link Ids#NO_VPN}. */
+    /** The first mapped PTE or migration entry in a range that may be empty, or {@link Ids#NO_VPN}. */
     private @VpnNo int nextWithPage(int mm, int first, int last) {
         return first > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, first, last);
     }

@@ -349,7 +349,7 @@ public final class AddressSpaces {
         setPmdMapped(mm, first, /* value= */ false);
     }
 
-    /** Whether the page is PMD-mapped ({@code pmd_leaf}). */
+    /** Whether the page is covered by a PMD mapping ({@code pmd_leaf}) or a PMD migration entry. */
     public boolean isPmdMapped(int mm, int va) {
         return pmdOrder != 0 && pmdBitmap.isSet(mm, va);
     }
@@ -392,7 +392,7 @@ public final class AddressSpaces {
         return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
     }
 
-    /** The first present PTE or migration entry from first to last, or {@link Ids#NO_VPN}. */
+    /** The first mapped PTE (even of the zero page) or migration entry in the range, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstWithPage(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);
     }

@@ -19,7 +19,7 @@ import dev.pagetwin.spec.id.ZapReason;
  * last PTE, it calls {@link #end} instead.
  *
  * <p>Each field is an array indexed by address space. The kinds of call share the fields, like the members of a C
- * union. So each kind has a section below, with one method that writes its fields, and the queries that read them back.
+ * union. So each kind has a section below, with the methods that write its fields and read them back.
  * Unused fields are 0, because the checker compares saved copies of the kernel's state (snapshots) byte by byte.
  */
 public final class Calls {
@@ -60,7 +60,7 @@ public final class Calls {
     /** The address space that a fork creates. */
     final int[] child;
 
-    /** One boolean for each kind of call. An mprotect has 0, {@link #CLEARING_TAGS} or {@link #SAW_UNTAGGED}. */
+    /** A boolean of the call, except that an mprotect has 0, {@link #CLEARING_TAGS} or {@link #SAW_UNTAGGED}. */
     final byte[] flag;
 
     /** The source page of a COW fault, or the tag storage block that is being reserved. */

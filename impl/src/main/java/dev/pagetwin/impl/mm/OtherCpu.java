@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
  * short operation such as changing a PTE. The other CPU makes one access to one page: a load or store
  * ({@link LoadOrStoreCpu}), or a lockless read of the PTE ({@link LocklessReadCpu}).
  *
- * <p>One of the two starts first, and the other interrupts it and runs to its end. {@link PageTables} calls this class
- * before each read and write of a PTE. The subclass counts the reads or the writes, and the interruption comes just
- * before the n-th. If the first ends sooner, the second simply runs after it.
+ * <p>One of the two starts first, and the other interrupts it and runs to its end. The primitives of
+ * {@link RawPageTables} call this class before they read or write a PTE. The subclass counts the reads or the writes,
+ * and the interruption comes just before the n-th. If the first ends sooner, the second simply runs after it.
  *
  * <p>For example, take a store that comes before write number 1. Hardware then dirties the PTE just before the step
  * first writes it. A step that has read the PTE earlier, and now stores a value computed from that read, loses the
@@ -85,7 +85,7 @@ public abstract class OtherCpu {
         return access == RacingAccess.STORE ? PteCodec.hardwareDirty(pte) : PteCodec.mkYoung(pte);
     }
 
-    /** Called before each read of a PTE. */
+    /** Called before {@link RawPageTables#readRaw} reads a PTE. */
     abstract void beforeRead(int readMm, int readVa);
 
     /** Called before each write of a PTE. */

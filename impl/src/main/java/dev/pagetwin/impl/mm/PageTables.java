@@ -176,10 +176,7 @@ public class PageTables extends RawPageTables {
         return hasFlag(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
     }
 
-    /**
-     * Whether {@code flags} includes {@code flag}. A test of the checker overrides this method, to plant a bug that the
-     * checker must find.
-     */
+    /** Whether {@code flags} includes {@code flag}. A planted bug overrides this method. */
     protected boolean hasFlag(int flags, int flag) {
         return (flags & flag) != 0;
     }

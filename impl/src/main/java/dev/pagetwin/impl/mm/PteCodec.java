@@ -236,7 +236,7 @@ public final class PteCodec {
         return (pte & ATTR_MASK) == ATTR_NORMAL_TAGGED;
     }
 
-    /** Whether tags can be read through the PTE: present, tagged, and open to user access. */
+    /** Whether tags can be read through the PTE: valid, tagged, and open to user access. */
     public static boolean exposesTags(long pte) {
         return (pte & (VALID | USER)) == (VALID | USER) && isTagged(pte);
     }
@@ -485,7 +485,7 @@ public final class PteCodec {
         return swapType(pte) == MIGRATION_WRITE;
     }
 
-    /** Whether the page of a migration entry was exclusive. */
+    /** Whether the page of a migration entry was exclusive. Also true for a writable entry of a shmem page. */
     public static boolean migrationExclusive(long pte) {
         return swapType(pte) != MIGRATION_READ;
     }
@@ -497,7 +497,7 @@ public final class PteCodec {
 
     /** The migration entry, to be remapped read-only. */
     public static long migrationReadOnly(long pte) {
-        // Only an exclusive page can have been writable, and the page stays exclusive.
+        // An anonymous page can have been writable only if it was exclusive, and it stays exclusive.
         int type = migrationWritable(pte) ? MIGRATION_READ_EXCLUSIVE : swapType(pte);
         return migration(migrationPfn(pte), type, migrationDirty(pte));
     }

@@ -46,9 +46,8 @@ public abstract class RawPageTables {
     private final PteCounts counts;
 
     /**
-     * The <em>PFN bounds</em>: for each address space, the lowest and the highest PFN that its PTEs have ever referred
-     * to. An rmap walk skips an address space if the page lies outside the bounds. Every PTE write widens them as
-     * needed.
+     * The <em>PFN bounds</em>: for each address space, a lower and an upper bound on the PFNs that its PTEs refer to.
+     * An rmap walk skips an address space if the page lies outside the bounds. Every PTE write widens them as needed.
      */
     private final int[] lowestPfn;
 

@@ -537,7 +537,7 @@ public final class Frames {
     /**
      * Drops a mapping and a reference of an order-0 page. Returns whether that was the last reference.
      *
-     * @param dirty whether the removed PTE was dirty, which makes the page dirty
+     * @param dirty whether to mark the page dirty
      */
     public boolean dropMappingAndReference(@PfnNo int pfn, boolean dirty) {
         boolean wasLastMapping = addToMapcount(pfn, -1) == 0;

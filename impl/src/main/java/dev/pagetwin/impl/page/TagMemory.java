@@ -12,7 +12,7 @@ import dev.pagetwin.spec.id.PfnNo;
  * machine, which therefore stores only one number for most pages ({@code SlabTagMemory}).
  */
 public abstract class TagMemory {
-    /** The maximum size of the flat array in bytes. A machine that needs more counts as large. */
+    /** A machine counts as large if its tags take more than this many bytes. */
     public static final int MAX_FLAT_BYTES = 1 << 20;
 
     TagMemory() {}

@@ -68,11 +68,11 @@ import dev.pagetwin.impl.path.vma.Zap;
 
 /**
  * Creates and holds all code paths of the model kernel. A <em>path</em> is a class for one activity, such as mmap or
- * reclaim. A path's public methods are <em>steps</em>: atomic operations between which other threads may run. A step is
- * deterministic, because every choice, such as which frame to allocate, is one of its arguments.
+ * reclaim. A path has a public method for each of its <em>steps</em>: atomic operations between which other threads may
+ * run. A step is deterministic, because every choice, such as which frame to allocate, is one of its arguments.
  *
- * <p>Each field is one path, named after its class. Each step has an operation of the same name in the specification,
- * and the checker finds the step by that name: the operation {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}.
+ * <p>Each public field is one path, named after its class. Each step has an operation of the same name in the
+ * specification, and the checker finds the step by that name: {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}.
  *
  * <p>Each path is created with {@code paths.make(type, core, constructor)}, which normally just calls
  * {@code constructor}. To test the checker, {@code make} can instead return a subclass of {@code type} with a

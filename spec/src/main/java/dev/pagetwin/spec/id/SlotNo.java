@@ -7,9 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.checkerframework.framework.qual.SubtypeOf;
 
-/**
- * A swap slot number: which place in the swap device, counted in pages from its start. On {@code int} and {@code long}.
- */
+/** A swap slot number. Slots are numbered across all swap devices. On {@code int} and {@code long}. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE_USE, ElementType.TYPE_PARAMETER})

@@ -8,7 +8,7 @@ import org.apiguardian.api.API;
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>by</th></tr>
- * <tr><td>FREE</td><td>IN_USE</td><td>{@code reclaim.add-to-swap}</td></tr>
+ * <tr><td>FREE</td><td>IN_USE</td><td>{@code reclaim.add-to-swap}, {@code pageout.writepage}</td></tr>
  * <tr><td>IN_USE</td><td>IN_SLOT_CACHE</td><td>the last user gone and no page cached, swap slot cache on</td></tr>
  * <tr><td>IN_USE</td><td>FREE</td><td>the same, swap slot cache off or swapoff running</td></tr>
  * <tr><td>IN_SLOT_CACHE</td><td>FREE</td><td>{@code flush-slot}, {@code swapoff}</td></tr>

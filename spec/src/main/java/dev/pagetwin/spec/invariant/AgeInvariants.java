@@ -39,7 +39,7 @@ final class AgeInvariants {
     private AgeInvariants() {}
 
     /**
-     * Checks that an aging step has made its PTE old. {@code MADV_COLD} skips a folio that is mapped more than once.
+     * Checks that reclaim or {@code MADV_COLD} has made its PTE old. The latter skips a folio with other mappings.
      */
     private static void checkAging(TakenStep step, Checks checks) {
         if (step.op() instanceof Age.Reference aging) {

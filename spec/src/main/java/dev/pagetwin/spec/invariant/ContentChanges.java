@@ -126,7 +126,7 @@ final class ContentChanges {
         if (before.stored(id, va).discardable() || isInMadvFreeRange(id, va)) {
             return true;
         }
-        Call call = step.call(id); // the system call that this step begins or continues
+        Call call = step.call(id); // the call in progress during this step
         boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
         // Until mremap moves its first PTE, next() is null. Meanwhile it unmaps its destination, and any cut-off tail.
         boolean isUnmappedByMremap =

@@ -16,8 +16,7 @@ import java.util.List;
  * pinned has one owner. Pages of the shmem file are shared on purpose, and exempt.
  *
  * <p>In the checks, {@code m} is the state, and {@link PteWalker} visits all PTEs of one kind.
- * {@code m.migrationTarget(page)} is the page that a migration entry will map, and {@code m.users(slot)} is the swap
- * count.
+ * {@code m.migrationTarget(page)} is the page that a migration entry will map.
  *
  * <p>{@code checks.expect(condition, mm, va)} records one check. If it fails, {@code mm} and {@code va} replace
  * {@code {0}} and {@code {1}} in the text of {@code risk} or {@code harm}. {@code COUNTS_HOLDERS} marks a check that is

@@ -25,8 +25,8 @@ final class ReclaimInvariants {
                     .checkedOnSteps((step, checks) ->
                             step.forChangedMms((id, old, now) -> checkMlocked(step, id, old, now, checks))),
 
-            // Swapoff scans its device only once, so it would miss a slot that is allocated meanwhile. A slot that
-            // waits in the swap slot cache to be freed is not available either: it still has its last owner's tags.
+            // Swapoff must empty its device, so no slot may be allocated there meanwhile. A slot that waits in the
+            // swap slot cache to be freed is not available either: it may still have its last owner's tags.
             Invariant.named("NewSlotWasAvailable")
                     .says(
                             "A page gets a swap slot that was free, on the enabled swap device of highest priority that has room.")

@@ -43,7 +43,7 @@ final class SuccessInvariants {
     private SuccessInvariants() {}
 
     private static void checkFault(TakenStep step, Checks checks) {
-        PageFault fault = PageFault.of(step); // null for WritableSwapIn, and for steps that complete no fault
+        PageFault fault = PageFault.of(step); // null for swap faults, and for steps that complete no fault
         if (fault != null) {
             checkAccessIsPermitted(step.after(), fault, checks);
         } else if (step.op() instanceof WritableSwapIn) {
@@ -74,7 +74,7 @@ final class SuccessInvariants {
         });
     }
 
-    /** Whether the operation must change the state. A {@code Batch} operation must, since it handles several PTEs. */
+    /** Whether the operation must change the state: it completes work, or is a batch of a call in progress. */
     private static boolean mustChangeState(Op op) {
         // ends() says what this kind of operation can complete, such as a system call or the reclaim of a folio.
         return Ops.kindOf(op).ends() != Ends.NOTHING
@@ -108,7 +108,7 @@ final class SuccessInvariants {
      * Checks the sizes of the folios after a split. {@code split.into()} is the target order. An even split gives that
      * order to all new folios. An uneven split halves the folio, then halves the half that contains
      * {@code split.page()}, and so on down to the target order. Each time, the other half (the buddy) stays whole.
-     * Only a buddy of two pages is split as well, since there are no folios of order 1.
+     * Only a buddy of two pages is split as well, since Linux has no anonymous folios of order 1.
      *
      * <p>For example, an uneven split of 8 pages at page 0 into order 0 gives folios of 1, 1, 1, 1 and 4 pages.
      */

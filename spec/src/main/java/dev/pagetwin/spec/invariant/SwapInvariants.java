@@ -11,8 +11,8 @@ import java.util.Objects;
 
 /**
  * Invariants of swap slots: a slot is in use exactly while something refers to it. That can be a swap entry
- * ({@code m.users} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap cache
- * ({@code m.claimed}).
+ * ({@code m.swapCount} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap
+ * cache ({@code m.claimed}).
  *
  * <p>In each declaration, {@code harm} is the damage that a violation has done, and {@code risk} the damage that may
  * follow. {@code onKernels} says how the invariant is checked on a real kernel, or why it is not. The code in

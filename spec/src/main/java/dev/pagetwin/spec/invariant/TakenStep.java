@@ -96,7 +96,7 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
     }
 
     /**
-     * Returns the system call or fault of this address space to which the step belongs, or null if there is none.
+     * Returns the system call or fault that is in progress in this address space during the step, or null.
      *
      * <p>Usually that is the {@link Call} that was in progress before the step. But the first step of a fork, a moving
      * mremap or {@code MADV_DONTNEED} has no call in progress yet, so its call is built from the operation's arguments.

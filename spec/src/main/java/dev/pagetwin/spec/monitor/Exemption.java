@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.monitor;
 
-/** Where Linux departs from an {@link MmuRule} on purpose. The model's implementations get none of these. */
+/**
+ * Where Linux departs from an {@link MmuRule} on purpose. The model's implementations get only {@link #SPURIOUS_FAULT},
+ * and only for another CPU's TLB.
+ */
 public enum Exemption {
     /** A TLB entry that allows less than the PTE costs one fault. Source: {@code flush_tlb_fix_spurious_fault}. */
     SPURIOUS_FAULT,

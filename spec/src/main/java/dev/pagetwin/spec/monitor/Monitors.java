@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The list of all monitors. */
 public final class Monitors {
-    /** The monitors of both kinds, in the order of reports. */
+    /** All monitors, including those that only ask for review, in the order of reports. */
     public static final List<Monitor> DECLARED = List.of(
             TagMonitors.FLAG_AFTER_TAGS,
             TlbMonitors.BREAK_BEFORE_MAKE,

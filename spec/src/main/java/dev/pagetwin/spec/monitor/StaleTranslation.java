@@ -24,9 +24,9 @@ final class StaleTranslation extends AwaitingFlush {
     boolean restored;
 
     /**
-     * Normally null. Suppose that a thread clears a contiguous block, and sets it again with other permissions before
-     * it flushes. From then on, this field holds the latest store to the entry. Such a translation stays stale until it
-     * is flushed, even if an equivalent descriptor is written.
+     * Null until {@link Exemption#LATE_BLOCK_FLUSH} lets a thread set a cleared contiguous block again, with other
+     * permissions, before it flushes. From then on, this is the latest store of a valid value to the entry. Such a
+     * translation stays stale until it is flushed, even if an equivalent descriptor is written.
      */
     @Nullable
     Stored setAgain;
@@ -50,8 +50,8 @@ final class StaleTranslation extends AwaitingFlush {
 
     /**
      * Whether this translation conflicts with the descriptor that is now installed at {@code entry}. For the same
-     * range, they conflict if they map different memory. For ranges of different sizes, they conflict if the ranges
-     * overlap, unless the larger one merely points to a table.
+     * range, they conflict if they map different memory, or differ in {@code PTE_CONT}. For ranges of different sizes,
+     * they conflict if the ranges overlap, unless the larger one merely points to a table.
      */
     boolean conflictsWith(Entry entry, Descriptor installed) {
         Entry staleEntry = store.entry();

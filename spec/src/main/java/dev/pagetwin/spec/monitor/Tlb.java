@@ -16,9 +16,10 @@ import java.util.function.Predicate;
  *
  * <ol>
  *   <li>A store that replaces a valid entry leaves a {@link StaleTranslation}: the old value, which a TLB may hold.
+ *       An old value that is harmless, for example one that differs only in the access flag, leaves none.
  *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) <em>retires</em> that translation: it is forgotten.
- *   <li>Until then, it is a violation to install a conflicting entry ({@link NewEntryChecks}), to return to user space
- *       ({@link FlushDeadlines}), or to reuse the frame.
+ *   <li>Until then, it is a violation to install a conflicting entry ({@link NewEntryChecks}), to reuse the frame, or
+ *       for the storing thread to return to user space ({@link FlushDeadlines}).
  * </ol>
  *
  * <p>This class keeps the stale translations, and passes each event to the checks that need it.

@@ -33,8 +33,8 @@ final class TlbMonitors {
             new Monitor(MmuRule.DIRTY_FOR_HARDWARE, TlbMonitors::checkDirtyForHardware);
 
     /**
-     * Every changed PTE is flushed by the end of the step. In batched unmapping, the kernel leaves the flush to its
-     * caller; the model counts that flush as part of the step.
+     * Every changed PTE is flushed by the end of the step, unless its old value is harmless in a TLB. In batched
+     * unmapping, the kernel leaves the flush to its caller; the model counts that flush as part of the step.
      */
     static final Monitor NO_STALE_TRANSLATION =
             new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);

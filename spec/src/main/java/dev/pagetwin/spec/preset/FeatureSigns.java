@@ -154,8 +154,8 @@ final class FeatureSigns {
     }
 
     /**
-     * Whether khugepaged has locked the page's PTE, or has collapsed the page. In presets with khugepaged, every large
-     * folio comes from a collapse.
+     * Whether khugepaged has locked the page's PTE, or has collapsed the page. Any large folio counts as collapsed,
+     * although in a preset with thp it may come from a fault.
      */
     static boolean isCollapsed(UserPage page) {
         boolean isLocked = page.space().call() instanceof Call.Collapsing collapse && collapse.ptesLocked(page.va());

@@ -137,7 +137,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
 
     /**
      * Simplifies a step to the form in which {@link #alphabet} lists it. That removes a race, in which another CPU
-     * accesses memory during the step. And if any allocation for saving tags is to fail, all of them now fail.
+     * accesses memory or holds a lock. And if any allocation for saving tags is to fail, all of them now fail.
      */
     public static Op basicFormOf(Op step) {
         Op withoutRace = Raced.withoutRace(step);
@@ -185,7 +185,7 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
         return new Preset(name, description, bounds, paths, alsoRaces);
     }
 
-    /** Whether a search adds races to the steps. Races are modelled only for contpte. */
+    /** Whether a search adds racing memory accesses to the steps. These are modelled only for contpte. */
     public boolean hasRaces() {
         return hasContpte() && !disabled.contains(Raced.ARGUMENT);
     }

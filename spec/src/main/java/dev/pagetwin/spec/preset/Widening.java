@@ -35,8 +35,9 @@ public enum Widening {
 
     /**
      * The kernel paths that may work on the second page, if a twin gets one. A path is the part of an operation's name
-     * before the dot. These paths fault a page in, migrate it, and swap it out and in. All other paths are limited to
-     * the first page, since two pages with every operation would square the number of states.
+     * before the dot. These paths fault a page in, migrate it, and swap it out and in. Other paths may not name the
+     * second address, since two pages with every operation would square the number of states. The exception is
+     * mprotect, if mmap cannot make a tagged VMA.
      */
     private static final Set<String> PATHS_OF_SECOND_PAGE =
             Set.of("mmap", "fault", "zero-page", "shmem", "migrate", "reclaim", "pageout", "swap-in", "unuse");

@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param data the data, one value for the whole page
  * @param tags one tag for each granule (16 bytes on arm64); all zero unless {@code tagState} is TAGGED
  * @param tagState whether the tags are undefined (UNTAGGED), being initialised (LOCKED) or valid (TAGGED)
- * @param exclusive {@code PageAnonExclusive}; never set for an unmapped page
+ * @param exclusive {@code PageAnonExclusive}; set only if the page is mapped, or a swap fault is about to map it
  * @param reserved whether RAM has been reserved to hold this frame's tags; stays set until the frame is freed. Used
  *     only with dynamic tag storage, where the kernel lends that RAM to programs while no tags need it
  */

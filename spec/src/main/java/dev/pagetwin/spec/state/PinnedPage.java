@@ -3,8 +3,7 @@ package dev.pagetwin.spec.state;
 import org.apiguardian.api.API;
 
 /**
- * A page that an address space has pinned for a device ({@code pin_user_pages}, {@code FOLL_LONGTERM}); it holds a
- * reference.
+ * A page that an address space has pinned for a device ({@code pin_user_pages}). The pin holds a reference.
  *
  * @param page the frame
  * @param write whether the device may write

@@ -29,7 +29,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
      * @param onKernels whether and how real kernels are checked for this property too
      */
     public record Property(String name, String kind, String sentence, KernelCheck onKernels) {
-        /** Returns every property that is checked in the model. */
+        /** Returns the specification's invariants, monitors and progress properties. */
         public static List<Property> all() {
             List<Property> properties = new ArrayList<>();
             Invariants.ALL.forEach(invariant -> properties.add(

@@ -19,7 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * passes each counterexample that it finds to {@link #update}.
  *
  * <p>The <em>setup</em> of a counterexample is the size of the model (its bounds), and the way in which the
- * implementation is compared with the specification. There are three cases:
+ * implementation is compared with the specification. The bounds are ignored if the presets differ. There are three
+ * cases:
  * <ul>
  *   <li>The setup and the steps are the same. The file is regenerated, but keeps its hand-written description.
  *   <li>The setup differs, or the new counterexample is shorter. The new counterexample replaces the old.

@@ -57,7 +57,7 @@ final class ModelCatalogs {
     }
 
     /**
-     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the invariant that it breaks, the
+     * Describes a seeded bug: its id as the heading, then the mistake, its impact, the property that it breaks, the
      * preset in which it is found, and its origin (such as a Linux commit).
      */
     private static List<String> describeBug(SeededBug bug) {
@@ -99,7 +99,7 @@ final class ModelCatalogs {
      * A seeded bug in JSON.
      *
      * @param sentence a description of the mistake
-     * @param breaks the invariant that the bug violates
+     * @param breaks the property that the bug violates
      * @param shortest the number of steps in its shortest counterexample, or 0 if it has none
      */
     private record BugJson(

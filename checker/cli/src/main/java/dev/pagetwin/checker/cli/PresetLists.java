@@ -14,7 +14,7 @@ import java.util.Locale;
  *
  * <p>A <em>feature</em> is a part of memory management that a search can switch on, such as swapoff. A <em>preset</em>
  * is a size of the model with a set of enabled operations. Some presets are written by hand. The others are generated
- * from two or three features, such as {@code swap+fork}. A <em>family</em> is a named group of presets.
+ * from features, such as {@code swap+fork}. A <em>family</em> is a named group of presets.
  */
 final class PresetLists {
     private PresetLists() {}

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 /**
  * {@code pagetwin review}: answers the questions that reviewers asked about a Linux patch series, using a model of that
  * series. A question asks whether something can go wrong. The answer is either a counterexample, which is a run in
- * which it does go wrong, or a search that has found no such run. Each answer is printed as soon as it is known.
+ * which it does go wrong, or a search that has found no such run. The report is printed as the work goes on.
  *
  * <p>This class checks the options, chooses one of three modes, and prints the final verdict:
  * <ul>

@@ -76,7 +76,7 @@ final class SeriesReview {
 
     /** @param subject the question, or the name of the preset */
     private void printAnswer(String subject, Answer answer) {
-        // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
+        // A search that Ctrl-C cut short has no answer to print. The verdict line counts the answered questions.
         boolean isConclusive = answer.counterexample() != null || answer.isComplete();
         if (!session.isInterrupted() || isConclusive) {
             session.print(AnswerText.answerLines(subject, answer, session.colours()));

@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where the command {@code show} sends its output. It writes the files that the user has asked for. If there are none,
- * it prints text.
+ * Where the command {@code show} sends its output. It writes the files that the user has asked for. It prints JSON with
+ * {@code --json}, and otherwise text if no file is asked for.
  *
  * @param html the file of {@code --html}; null without that option
  * @param itf the file of {@code --itf}; null without that option. ITF is the Informal Trace Format of the model

@@ -29,7 +29,7 @@ final class TagStorageReview {
         session.print(blocksOnly.reservationLines(session.colours()));
 
         // The race: mprotect enables tags on a page while the page migrates to a frame without tag storage. There are
-        // several ways to handle this race, and each gets its own search.
+        // several ways to handle this race, and each is checked by a replay or a search.
         List<CopyRace> raceResults = CopyRace.checkAllHandlings(session.newAnswerer());
         raceResults.forEach(result -> session.writeCounterexample(result.answer()));
         TagStorageReport report =

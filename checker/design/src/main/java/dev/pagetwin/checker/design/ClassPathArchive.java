@@ -52,7 +52,7 @@ final class ClassPathArchive {
     private static void packClasses(Path root, String prefix, ZipOutputStream archive) throws IOException {
         for (Path file : ClassFiles.filesIn(root, ".class")) {
             String name = root.relativize(file).toString().replace(File.separatorChar, '/');
-            // Leave out pagetwin's own classes, which the workers already have.
+            // Leave out the classes of pagetwin and Eclipse Collections, which the workers already have.
             if (!UnchangedClasses.isShared(name.replace('/', '.'))) {
                 archive.putNextEntry(new ZipEntry(prefix + name));
                 Files.copy(file, archive);

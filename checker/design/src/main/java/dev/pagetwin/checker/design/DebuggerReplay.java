@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * Replays counterexamples once in advance, for the sake of a user with a debugger.
  *
- * <p>Loading a design calls its hooks thousands of times, to learn where it keeps tags. A breakpoint in a hook would
+ * <p>Loading a design calls its hooks thousands of times, to prepare the leak check. A breakpoint in a hook would
  * stop in those calls, and not in the steps of the counterexample. So the files first run on a copy of the design that
  * was loaded without those calls.
  */

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       this loader itself.
  *   <li>The classes of the design's libraries get only the guards. {@link LibraryLoader} defines them.
  *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
- *   <li>The JDK and pagetwin are shared with the parent loader, and so are unchanged too.
+ *   <li>The JDK, pagetwin and Eclipse Collections are shared with the parent loader, and so are unchanged too.
  * </ul>
  *
  * <p>The group does not depend on which class path has the class. From the command line, the design is on this loader's

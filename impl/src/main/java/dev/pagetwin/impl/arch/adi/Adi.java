@@ -16,17 +16,17 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * counterpart of arm64's MTE. This class implements the hooks that core mm calls.
  *
  * <p>When reclaim unmaps an ADI-enabled PTE, the page's tags are saved in the {@link TagStore} of the address space,
- * keyed by address. {@code do_swap_page} restores them after installing the PTE. No other path updates the store, so
- * moving, copying or zapping a swap entry leaves its saved tags behind. These are Linux's bugs, modelled on purpose.
- * For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then moves the
- * swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the saved copy leaks.
+ * keyed by address. {@code do_swap_page} restores them after installing the PTE. Migration saves tags too, but never
+ * restores them. Moving, copying or zapping a swap entry does not update the store. These are Linux's bugs, modelled
+ * on purpose. For example, reclaim unmaps the page at address 2, which saves its tags under that address. mremap then
+ * moves the swap entry to address 6. A fault there finds no saved tags, so the tags are lost, and the saved copy leaks.
  *
  * <p>A store consists of <em>descriptors</em>, Linux's word for a buffer with the saved tags of a range of addresses.
  * A descriptor counts its <em>users</em>: a save adds one, and a restore drops one.
  *
  * <p>SPARC has no equivalent of {@code PG_mte_tagged}, but the model still uses the flag, to mark the tags that user
- * space may rely on. The flag is set when a page is zeroed, copied or restored. It is also set when a PTE allows tag
- * access, even if the tags were never initialised.
+ * space may rely on. The flag is set when a page is zeroed, or gets the tags of a page with the flag. It is also
+ * set when a PTE allows tag access, even if the tags were never initialised.
  */
 public class Adi implements ArchHooks {
     /** The number of descriptors in each address space. */

@@ -12,16 +12,16 @@ import java.util.Objects;
 
 /**
  * Page tables that run a <em>design</em>: a user's own implementation of arm64's contpte code, which is under test.
- * Each PTE accessor calls the design's hook in {@link PageTableHooks}, and then flushes the TLB as core mm would. The
- * design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. The hardware's PTE updates
- * and the check for malformed contpte blocks are inherited unchanged.
+ * Each PTE accessor calls the design's hook in {@link PageTableHooks}, and after a write flushes the TLB as core mm
+ * would. The design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. The hardware's PTE
+ * updates and the check for malformed contpte blocks are inherited unchanged.
  *
  * <p>{@code mm} is the number of an address space, and {@code va} a virtual page number. These helpers occur
  * throughout:
  *
  * <ul>
  *   <li>{@code words()[at(mm, va)]} is the raw PTE, and {@code vas()} the number of pages in an address space.
- *   <li>{@code flushed(mm, va, count)} reports a TLB flush to the checker. The model has no real TLB.
+ *   <li>{@code reportFlush(mm, va, count)} reports a TLB flush to the checker. The model has no real TLB.
  *   <li>{@code PteCodec.isMapped(pte)} is Linux's {@code pte_present}.
  *   <li>{@code PteCodec.canonical(pte)} picks one of the equivalent ways to encode "dirty".
  * </ul>

@@ -8,9 +8,9 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * The contpte layer without PTE batching, as before {@code wrprotect_ptes} and {@code clear_full_ptes}. Every PTE
- * change unfolds its block, and writing the last PTE may refold it. A correct baseline for benchmarking
- * {@link ContpteTables}.
+ * The contpte layer without PTE batching, as before {@code wrprotect_ptes} and {@code clear_full_ptes}. Setting,
+ * clearing or write-protecting any PTE unfolds its block, and writing the last PTE may refold it. A correct baseline
+ * for benchmarking {@link ContpteTables}.
  */
 public class PerPageTables extends ContpteTables {
     public PerPageTables(Geometry geometry, Frames frames, ArchHooks arch) {

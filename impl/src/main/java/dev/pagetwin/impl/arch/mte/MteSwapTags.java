@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * for the checker to find. {@code env()} gives access to the kernel's pages and slots.
  *
  * <p>{@code @Guarantee.By} promises something about a method, such as "saving does nothing for an untagged page". The
- * kernel's loops over many pages use the promise to skip calls, unless a subclass overrides the method.
+ * kernel's loops over many pages use the promise to skip calls, unless an override omits the annotation.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
     /** A slot's key in the store has the swap device in bits 58 to 63, and the offset on that device below. */

@@ -130,7 +130,7 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
-    /** Asks the design to release each block that has no users, and reports the blocks that it keeps nevertheless. */
+    /** If the design has a {@code reclaim} hook, asks it to release each block without users. Reports any it keeps. */
     @Override
     public void reclaimIdleBlocks(Consumer<String> report) {
         if (!hasReclaimHook) {

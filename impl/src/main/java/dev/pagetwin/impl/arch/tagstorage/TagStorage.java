@@ -16,7 +16,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 /**
  * Manages <em>dynamic tag storage</em>: hardware keeps MTE tags in a special part of memory, and the kernel lends that
  * memory to the page allocator while no tags are in it. On a machine without it, {@link #isDynamic} is false and every
- * page can be tagged at once.
+ * page can be tagged without a reservation.
  *
  * <p>The frames that can hold tags are grouped in <em>blocks</em>, each named by its first PFN. A block stores the tags
  * of a fixed range of data pages. Before a page can be tagged, the kernel must <em>reserve</em> the page's block: empty

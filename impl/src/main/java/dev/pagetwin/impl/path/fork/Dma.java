@@ -26,7 +26,7 @@ public class Dma extends KernelPath {
             return ResultCode.rejected(Rejection.NOT_PERMITTED);
         }
         k.frames.setData(pfn, data);
-        // Dirties the page. Linux does so in unpin_user_pages_dirty_lock; nothing can clean the page before then.
+        // The model dirties the page at once. Linux does so later, in unpin_user_pages_dirty_lock.
         k.frames.setDirty(pfn, true);
         return ResultCode.OK;
     }

@@ -123,7 +123,7 @@ public class Migrate extends KernelPath {
 
     /**
      * {@code try_to_migrate_one}: replaces a PTE with a migration entry. Fails with ENOMEM if the page's tags cannot be
-     * saved, or with EBUSY if the page is pinned.
+     * saved, or with EBUSY if the page is exclusive and pinned.
      */
     public long unmap(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);

@@ -114,8 +114,7 @@ public class Mapping extends KernelPath {
     }
 
     /**
-     * {@code page_try_share_anon_rmap} and, for fork, {@code page_try_dup_anon_rmap}: clears {@code PageAnonExclusive}.
-     * Returns false if a pin prevents it.
+     * {@code page_try_share_anon_rmap}: clears {@code PageAnonExclusive}. Returns false if a pin prevents it.
      */
     public boolean tryShare(@PfnNo int pfn) {
         if (isExclusiveAndPinned(pfn)) {
@@ -125,7 +124,7 @@ public class Mapping extends KernelPath {
         return true;
     }
 
-    /** Whether the page has {@code PageAnonExclusive} and a pin. Such a page can be neither shared nor unmapped. */
+    /** Whether the page has {@code PageAnonExclusive} and a pin. It cannot be shared, swapped out or migrated. */
     public boolean isExclusiveAndPinned(@PfnNo int pfn) {
         return k.frames.anonExclusive(pfn) && maybePinned(pfn);
     }
@@ -135,7 +134,7 @@ public class Mapping extends KernelPath {
         return k.frames.pincount(pfn) > 0;
     }
 
-    /** Builds the PTE for a swap-in. It has the VMA's protection, but is never writable: a write must fault again. */
+    /** Builds the PTE for a swap-in. It has the VMA's protection, but without write access. */
     public long swapInPte(int mm, @VpnNo int va, @PfnNo int pfn) {
         byte vma = k.mms.vma(mm, va);
         return PteCodec.present(pfn, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false);

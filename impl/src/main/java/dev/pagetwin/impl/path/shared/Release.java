@@ -57,7 +57,6 @@ public class Release extends KernelPath {
 
     /** {@code unpin_user_page}: drops the pin that was taken through this address, and the pin's reference. */
     public void unpin(int mm, @VpnNo int va) {
-        // k.mms.pin only looks up the page that is pinned here.
         @PfnNo int pfn = k.mms.pins().page(mm, va);
         k.mms.pins().remove(mm, va);
         k.frames.addPin(pfn, -1);
@@ -150,8 +149,8 @@ public class Release extends KernelPath {
     }
 
     /**
-     * The last step of a swap-out: calls an arch hook, and then {@link #deleteFromSwapCache}. The folio is clean, and
-     * swap entries keep its slots in use. Afterwards the slots hold the only copy of the data.
+     * The last step of a swap-out: calls an arch hook, and then {@link #deleteFromSwapCache}. The folio is clean, so
+     * its slots hold its data. They stay in use if swap entries refer to them.
      */
     public void evictCleanFolio(@PfnNo int head) {
         // This hook is the architecture's last chance to save the folio's tags. The calls around it permit it to

@@ -105,7 +105,7 @@ public class LazyFree extends KernelPath {
     /**
      * Whether {@code mm} may mark a folio lazyfree although other processes map it too. For example, parent and child
      * share a page after fork, and the child gives it up. If the parent's PTE is dirty, its data is safe, because
-     * reclaim never discards a folio that has a dirty PTE. If the parent's PTE is clean, the page must not be marked.
+     * reclaim never discards a folio that has a dirty PTE. A clean PTE in the parent forbids a new mark.
      *
      * <p>The folio itself must also be clean, unlocked and outside the swap cache.
      */

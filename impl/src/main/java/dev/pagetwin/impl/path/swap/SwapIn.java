@@ -270,7 +270,7 @@ public class SwapIn extends KernelPath {
 
     /**
      * Whether the page is exclusive, which means that no other process shares it. Either the swap entry says so, or the
-     * read has bypassed the swap cache, which it does only for a slot with a single swap entry.
+     * read has bypassed the swap cache, so that no other process can find the page.
      */
     public boolean isExclusive(long entry, boolean bypass) {
         return bypass || PteCodec.swapExclusive(entry);

@@ -92,7 +92,7 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
-        // Keep new data out of all the folio's blocks. Despite its name, this is not the step claim() below.
+        // Keep new data out of all the folio's blocks.
         k.storage.beginReservation(pfn);
         @PfnNo int firstBlock = k.storage.nextBlock(pfn, /* after= */ Ids.NO_PFN);
         // Record the reservation in progress. That record also serves as the tag storage mutex.

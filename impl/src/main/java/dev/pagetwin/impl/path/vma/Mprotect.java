@@ -212,7 +212,6 @@ public class Mprotect extends KernelPath {
         }
         if (k.calls.sawUntagged(mm)) {
             // This call has lost a race to initialise the tags.
-            // This call has lost a race to initialise the tags.
             resumeTagInit(mm, va, oldPte, newPte);
         } else if (mapsOrdinaryPage) {
             commit(mm, va, oldPte, newPte);

@@ -93,8 +93,8 @@ public final class Finishing {
      * Whether one of the {@link #steps} may be used to finish work in this state. Readahead may be used only during a
      * swapoff, and migration only during a reservation of tag storage.
      *
-     * <p>A step that gives up for lack of a page may be used only if no frame is free. Linux then returns ENOMEM.
-     * Without such steps, a small model that runs out of frames would seem to be deadlocked.
+     * <p>A step that gives up for lack of a page may be used only if no taggable frame is free. Linux then returns
+     * ENOMEM. Without such steps, a small model that runs out of frames would seem to be deadlocked.
      */
     public static boolean mayFinishIn(Op step, Machine m) {
         if (step instanceof Readahead read) {

@@ -57,7 +57,7 @@ public final class Ops {
     /**
      * The kind whose operations are of this class.
      *
-     * @throws IllegalArgumentException if {@link Op} does not permit the class
+     * @throws IllegalArgumentException if the class is not that of one of the {@link #KINDS} or {@link #BULK_KINDS}
      */
     public static OpKind kindOf(Class<? extends Op> type) {
         OpKind kind = BY_TYPE.get(type);

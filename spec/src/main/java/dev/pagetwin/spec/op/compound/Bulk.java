@@ -151,7 +151,7 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Swaps in each swapped page of the range and frees its slot. Uses the free frames from {@code page} on. */
+    /** Swaps in each swapped page of the range and frees its slot if unused. Uses free frames from {@code page} on. */
     @Operation(kernel = "do_swap_page", by = PROGRAM, text = "{mm} swaps in the range from {va}")
     record SwapIn(MmId mm, Va va, int len, Pfn page) implements Bulk {
         @Override
@@ -167,7 +167,7 @@ public sealed interface Bulk extends Op {
 
     /**
      * Runs swapoff, with one pass over all swap entries. The pages are read into the free frames from {@code page} on.
-     * The result is that of swapoff's last operation, {@code swapoff.finish}.
+     * If swapoff can begin, the result is that of its last operation, {@code swapoff.finish}.
      */
     @Operation(kernel = "try_to_unuse", by = PROGRAM, text = "swapoff runs in one call")
     record Swapoff(SwapDeviceId device, Pfn page) implements Bulk {

@@ -66,7 +66,7 @@ public final class Migrate {
 
     /**
      * Migration replaces one PTE of an isolated page with a migration entry, which keeps the exclusive bit. Fails with
-     * EBUSY if the page is pinned. Locks: folio lock and page table lock.
+     * EBUSY if the page is exclusive and pinned. Locks: folio lock and page table lock.
      */
     @Operation(kernel = "try_to_migrate_one", text = "{va} of {mm} becomes a migration entry")
     public record Unmap(MmId mm, Va va) implements Op {

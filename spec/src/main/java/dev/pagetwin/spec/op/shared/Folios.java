@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * leaving the swap cache. The state {@code m} is immutable, so a method with an effect returns the next state. A method
  * that returns a {@link Rejection} is a precondition, and returns null if it holds.
  *
- * <p>The state stores no reference counts, but computes them from its PTEs, pins and locks.
+ * <p>The state stores no reference counts, but computes them from its PTEs, caches, pins, locks and calls.
  */
 public final class Folios {
     private Folios() {}
@@ -45,7 +45,7 @@ public final class Folios {
 
     /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
     public static int swapCount(Machine m, Pfn page) {
-        return sum(m, page, subpage -> m.swapCount(slot(m, subpage))); // users is the slot's swap count
+        return sum(m, page, subpage -> m.swapCount(slot(m, subpage)));
     }
 
     /** Adds up a number over all pages of the folio. */

@@ -69,8 +69,8 @@ public final class Shmem {
     }
 
     /**
-     * Fills a hole of the shmem file with a zeroed page, for a fault or a write. The page's tags are cleared later,
-     * when it is first mapped with {@code PROT_MTE}.
+     * Fills a hole of the shmem file with a zeroed page, for a fault or a write. Except on SPARC, the page's tags are
+     * cleared later, when it is first mapped with {@code PROT_MTE}.
      *
      * @param page the frame to use, or null if none can be allocated
      */

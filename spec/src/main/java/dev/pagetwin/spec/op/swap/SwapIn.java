@@ -150,7 +150,7 @@ public final class SwapIn {
         }
     }
 
-    /** Retries the fault, because another task has swapped the page in or freed the slot. */
+    /** Retries the fault, because another task has read the slot, is reading it, or has freed it. */
     @Operation(kernel = "do_swap_page", ends = WORK, text = "{mm} retries the fault")
     public record Retry(MmId mm) implements Op {
         @Override

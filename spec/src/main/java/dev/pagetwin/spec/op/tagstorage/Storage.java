@@ -127,8 +127,7 @@ public final class Storage {
 
     /**
      * Reserves the folio's next tag storage block, which must hold no data. After the last block, all pages of the
-     * folio have tag storage, and the same step restores their tags. If the fault has itself allocated the folio
-     * ({@link TaggedAlloc}), the step also maps it.
+     * folio have tag storage. If the fault has itself allocated the folio ({@link TaggedAlloc}), the step also maps it.
      */
     @Operation(kernel = "tag_storage_reserve_block", ends = WORK, text = "{mm} reserves a block")
     public record Claim(MmId mm) implements Op {

@@ -41,7 +41,7 @@ public final class FullSizeBenchmark {
     private static final IntFunction<MemoryManager> PLAIN = pages -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /** The CPU time of one run of an operation, and the live heap after that run. */
+    /** The CPU time of one run of an operation, and the heap that the memory manager holds after that run. */
     private record Sample(long nanos, long heapBytes) {}
 
     private FullSizeBenchmark() {}

@@ -12,7 +12,7 @@ import java.util.Map;
  * it against pagetwin's optimised implementation. {@link PlainMemory} holds its state, and {@link PlainSwap} does its
  * swapping.
  *
- * <p>For a fair comparison, it keeps the same state and makes the same checks as the optimised implementation. That
+ * <p>For a fair comparison, it keeps much the same state and checks as the optimised implementation. That
  * includes pins and shared files, although the benchmark never uses them. Where Linux would wait or retry,
  * {@code require} throws {@link IllegalStateException} instead.
  *

@@ -68,7 +68,7 @@ final class ImplTarget implements MutationTarget {
     }
 
     /**
-     * One test for each seeded bug. A mutant gets all these tests, whereas it gets only a sample of the random runs.
+     * One test for each seeded bug. Unlike the random runs, these are not sampled: a mutant gets all that it affects.
      */
     private static Group seededBugReplays() {
         List<Test> tests = new ArrayList<>();

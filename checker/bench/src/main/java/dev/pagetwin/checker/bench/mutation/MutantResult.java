@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 /**
  * What the tests have found out about one {@link Mutant}: a row of the output of {@link MutationRun}.
  *
- * @param runs the number of tests that the mutant got
+ * @param runs the number of tests that have run on the mutant
  * @param evidence the test that failed, and how; empty for a survivor
  */
 record MutantResult(Mutant mutant, Status status, int runs, String evidence) {

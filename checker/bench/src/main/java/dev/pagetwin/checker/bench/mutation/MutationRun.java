@@ -43,7 +43,7 @@ public final class MutationRun implements Callable<Integer> {
     @Option(names = "--only", split = ",")
     private List<String> only = new ArrayList<>();
 
-    /** The tests come in groups of similar tests. A mutant gets a sample of at most this many from each group. */
+    /** The tests come in groups of similar tests. A mutant gets at most this many from each sampled group. */
     @Option(names = "--runs")
     private int maxRuns = 15;
 

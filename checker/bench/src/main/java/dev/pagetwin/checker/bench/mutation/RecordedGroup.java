@@ -61,7 +61,7 @@ final class RecordedGroup {
 
     /**
      * Picks the tests in which the mutant differs. If {@link #isSampled}, there are two limits: at most {@code maxRuns}
-     * tests, and at most the work of {@code maxRuns} average tests.
+     * tests, and at most the work of {@code maxRuns} average tests. The first {@link #MIN_RUNS} may exceed that work.
      */
     List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         List<RecordedTest> chosen = new ArrayList<>();

@@ -72,7 +72,7 @@ public final class ChainScore {
     }
 
     /**
-     * Chooses bugs at random. The bugs of ADI (memory tagging on SPARC) are left out. They are all in the same faulty
+     * Chooses bugs at random. The bugs of ADI (memory tagging on SPARC) are left out. Several are in the same faulty
      * implementation, so a failure would not tell which of them was found.
      */
     private static List<SeededBug> drawBugs(int count, long drawSeed) {

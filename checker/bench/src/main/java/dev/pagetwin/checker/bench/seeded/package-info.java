@@ -1,2 +1,2 @@
-/** How many seeded bugs the default search finds without the help of their own counterexamples. */
+/** Measures how many seeded bugs jqwik finds, and how many the default search finds without their counterexamples. */
 package dev.pagetwin.checker.bench.seeded;

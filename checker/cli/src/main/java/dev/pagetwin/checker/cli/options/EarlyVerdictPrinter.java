@@ -38,7 +38,7 @@ final class EarlyVerdictPrinter implements Progress {
         err.flush();
     }
 
-    /** Whether an early verdict has been printed. {@link Reports} then ignores a later Ctrl-C. */
+    /** Whether an early verdict has been printed. {@link Reports} then does not report the run as interrupted. */
     boolean hasPrintedVerdict() {
         return hasPrintedVerdict;
     }

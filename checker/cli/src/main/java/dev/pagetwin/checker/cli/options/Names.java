@@ -44,7 +44,7 @@ public final class Names {
         return Designs.ALL.stream().map(Design::name).toList();
     }
 
-    /** The names of the presets. A preset is a size of the model, with the operations that may run in it. */
+    /** The names of the hand-written presets (configurations of the model), of the features, and of some families. */
     public static List<String> presets() {
         return Presets.names();
     }

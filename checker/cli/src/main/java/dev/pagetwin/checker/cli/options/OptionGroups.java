@@ -20,7 +20,7 @@ public record OptionGroups(List<Group> groups) {
      */
     public record Group(String heading, String options) {}
 
-    /** The options of {@link EngineOptions}. */
+    /** The options of {@link EngineOptions} and {@link ShardOptions}. */
     public static final Group CLUSTER = new Group("On a cluster", "--engine --master --shards --conf");
 
     /** The options of {@link Reports}, and the others that concern the output. */

@@ -101,7 +101,7 @@ public final class Reports {
         RunResult result;
         boolean wasInterrupted;
         try (ProgressReporter display = command.progressReporter(name)) {
-            // The work may print its verdict early: a search prints FAIL before it shrinks the counterexample.
+            // The work may print its verdict early: a check of a kernel does so before a slow build.
             EarlyVerdictPrinter progress = new EarlyVerdictPrinter(display, command.err());
             context = new RunContext(
                     budget,

@@ -46,7 +46,7 @@ final class NearbyFramesAndSlots {
                 .limit(MAX_EXTRA_VALUES)
                 .forEach(frames::add);
         frames.addAll(freeFrames());
-        // Add a frame that must not hold data, to test that the design refuses it.
+        // Add a frame that is set aside for tags, and so must not hold data.
         machine.bounds().pfns().stream()
                 .filter(machine::unavailableForData)
                 .limit(1)

@@ -117,8 +117,8 @@ public final class ServedModelLoader {
     }
 
     /**
-     * Returns a copy with room for one more process and one more folio. The user needs that room for further steps such
-     * as a fork, because a counterexample comes with the smallest machine on which it fails.
+     * Returns a copy on a larger machine ({@link ServedMachineSizes#enlarge}). The user needs room for further steps
+     * such as a fork, because a counterexample comes with the smallest machine on which it fails.
      *
      * <p>Returns the model unchanged if the larger machine does not suit the design, or if the steps would run
      * differently on it.

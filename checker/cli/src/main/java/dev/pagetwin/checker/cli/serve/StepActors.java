@@ -52,7 +52,7 @@ final class StepActors {
     static String ofStep(Op op) {
         OpKind kind = Ops.kindOf(op);
         for (Map.Entry<String, Set<String>> actor : ACTORS.entrySet()) {
-            // kind.path() is the step's name up to the dot, such as "reclaim" for "reclaim.unmap".
+            // kind.codePath() is the step's name up to the dot, such as "reclaim" for "reclaim.unmap".
             if (actor.getValue().contains(kind.name()) || actor.getValue().contains(kind.codePath())) {
                 return actor.getKey();
             }

@@ -13,8 +13,8 @@ import java.util.Set;
 
 /**
  * The part of the {@link SpecSite} that lists the properties which pagetwin checks. Each property links to a
- * counterexample: a run that violates it. These runs come from <em>seeded bugs</em>, which are mistakes planted on
- * purpose. A counterexample has the same id as its bug.
+ * counterexample, a run that violates it, except for some rules for real kernels. These runs come from <em>seeded
+ * bugs</em>, which are mistakes planted on purpose. A counterexample has the same id as its bug.
  *
  * @param modelPropertiesByKind the properties that are checked on the model
  * @param kernelRules the further properties that are checked on real kernels

@@ -23,8 +23,7 @@ import java.util.stream.Stream;
  *   <li>{@code traces}: for each arrow, the shortest runs that make that change ({@link DiagramPages});
  *   <li>{@code rules}: a page with the code of each operation of the specification ({@link RulePages});
  *   <li>{@code source}: the specification's source files ({@link RulePages});
- *   <li>{@code counterexamples}: for each property that pagetwin checks, a run that violates it
- *       ({@link CheckedProperties}).
+ *   <li>{@code counterexamples}: runs that violate the properties that pagetwin checks ({@link CheckedProperties}).
  * </ul>
  */
 public final class SpecSite {

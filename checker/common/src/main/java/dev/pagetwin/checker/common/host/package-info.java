@@ -1,2 +1,2 @@
-/** Access to the host: subprocesses, directories and the cache. */
+/** Access to the host: subprocesses, files, directories and resources. */
 package dev.pagetwin.checker.common.host;

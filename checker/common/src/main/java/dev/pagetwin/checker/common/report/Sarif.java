@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Writes failures as SARIF 2.1.0, the format that sites such as GitHub read to annotate source lines. Each failure
+ * Writes failures as SARIF 2.1.0, the format that sites such as GitHub read to annotate source lines. Each new failure
  * becomes a SARIF "result", each checked property a "rule", and the steps of a counterexample a "code flow".
  *
  * <p>The private records mirror the objects of the SARIF schema, and their components are its JSON keys.

@@ -50,12 +50,12 @@ public final class Table {
         return cell instanceof Double d ? String.format(Locale.ROOT, "%,.1f", d) : cell.toString();
     }
 
-    /** Formats the table in lines of at most {@value Wrap#WIDTH} characters. */
+    /** Formats the table for a line width of {@value Wrap#WIDTH} characters. */
     public List<String> lines(Colours colours) {
         return lines(colours, Wrap.WIDTH);
     }
 
-    /** Formats the table in lines of at most {@code lineWidth} characters. */
+    /** Formats the table in lines of at most {@code lineWidth} characters, unless its words are too long for that. */
     public List<String> lines(Colours colours, int lineWidth) {
         List<String> lines = new ArrayList<>();
         for (List<Column> columns : splitIntoTablesThatFit(lineWidth)) {

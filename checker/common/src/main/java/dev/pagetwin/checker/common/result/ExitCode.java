@@ -16,7 +16,7 @@ public final class ExitCode {
 
     private ExitCode() {}
 
-    /** The code for {@code git bisect run}, which would take an error for a bad commit. */
+    /** Translates an exit code for {@code git bisect run}, which would otherwise mistake an error for a bad commit. */
     public static int forBisect(int code) {
         return switch (code) {
             case BAD_INPUT, INTERNAL -> BISECT_ABORT;

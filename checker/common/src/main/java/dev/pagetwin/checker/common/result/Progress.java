@@ -10,8 +10,8 @@ public interface Progress {
 
     /**
      * @param activity a short label for the current work
-     * @param steps the steps done so far
-     * @param max the step limit, or {@link Long#MAX_VALUE} for a timed search
+     * @param steps the work done so far, in any unit, such as steps or time
+     * @param max the total work in the same unit, or 0 if that is unknown
      */
     void at(String activity, long steps, long max);
 
@@ -31,8 +31,8 @@ public interface Progress {
     default void line(String text) {}
 
     /**
-     * Receives the verdict early, when the remaining work only adds detail to it, as shrinking a failure does. An
-     * interrupt after this call does not change the verdict.
+     * Receives the verdict early, when the remaining work only adds detail to it, as finding the patch to blame does.
+     * An interrupt after this call does not change the verdict.
      */
     default void decided(String verdict) {}
 }

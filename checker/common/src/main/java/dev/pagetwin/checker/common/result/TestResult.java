@@ -11,8 +11,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param message one line: the failure, or the reason for SKIP or INCONCLUSIVE
  * @param signature one line that identifies a failure across runs. The file of known failures ({@code --baseline})
  *     lists such lines
- * @param title a short name of the failure. The last line of a run's output names the failures by their titles, and
- *     counts equal titles once
+ * @param title a short name of the failure. The last line of a kernel's report names the failures by their titles,
+ *     and counts equal titles once
  * @param detail further text, possibly empty
  * @param counterexample the file written for this failure, or null
  * @param location the line of a file that the SARIF report annotates, or null

@@ -25,9 +25,7 @@ public enum Verdict {
         };
     }
 
-    /**
-     * The verdict of a question with several parts, each of which must be answered. Without any, the question is open.
-     */
+    /** The first of FAIL, INCONCLUSIVE, SKIP and PASS that is among the parts; INCONCLUSIVE if none is. */
     public static Verdict worstOf(List<Verdict> parts) {
         return Stream.of(FAIL, INCONCLUSIVE, SKIP, PASS)
                 .filter(parts::contains)

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Replaces each inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}.
+ * Replaces each non-empty inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}.
  *
  * <p>SPARC assembly cannot be compiled to WebAssembly. After this rewrite, an instruction such as {@code ldxa} is a
  * call of the imported function {@code pt_asm_ldxa}, which {@link AdiSandbox} implements in Java.

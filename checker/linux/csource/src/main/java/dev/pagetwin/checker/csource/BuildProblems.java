@@ -36,7 +36,7 @@ final class BuildProblems {
     /** Maps each missing name to the first message about it. The user can define these names in a header. */
     private final Map<String, String> names = new LinkedHashMap<>();
 
-    /** The messages about problems that no header can fix, such as a missing member of a struct. */
+    /** The messages about problems other than a missing name, such as a missing member of a struct. */
     private final Set<String> unfixableLines = new LinkedHashSet<>();
 
     /**

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 /**
  * Lists the <em>entry points</em> of the kernel C files that the user wants to test, and checks their parameter types.
- * An entry point is a function of those files that pagetwin calls.
+ * An entry point is a function of those files that pagetwin calls. Page table code is not covered.
  *
  * <p>Java calls each entry point through a small C <em>wrapper</em> that belongs to pagetwin. The wrapper's arguments
  * must fit the entry point, but the linker cannot check that: in WebAssembly, a page, a folio, a swap entry and a count
@@ -45,7 +45,7 @@ final class EntryPoints {
 
     private EntryPoints() {}
 
-    /** The types of a signature's parameters, such as {@code int, struct page *}. Every integer type is {@code int}. */
+    /** A signature's parameter types, such as {@code int, struct page *}. Common integer types become {@code int}. */
     static String parameterTypes(String signature) {
         String list = signature.substring(signature.lastIndexOf('(') + 1, signature.lastIndexOf(')'));
         List<String> types = new ArrayList<>();

@@ -10,8 +10,8 @@ import run.endive.runtime.Memory;
  * search for bugs can return to an earlier state.
  *
  * <p>A snapshot is made much as a copying garbage collector works. It follows the pointers from the globals, gives the
- * allocations new addresses, and adjusts the pointers. The types of the C data are unknown, so any word whose value is
- * the address of allocated memory is taken for a pointer.
+ * allocations new addresses, and adjusts the pointers. The types of the C data are unknown, so a word is taken for a
+ * pointer if its value is the address of allocated memory (see {@link PointerTargets}).
  */
 final class Heap {
     /**

@@ -11,7 +11,7 @@ import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.spec.id.SlotNo;
 
 /**
- * The folio on which arm64's C code is working. pagetwin calls that code through two <em>hooks</em>: one saves a
+ * The folio on which arm64's C code is working. Two <em>hooks</em> of that code take a folio: one saves a
  * folio's tags at swap-out, and the other restores them at swap-in. {@link TagCalls} announces the folio before each
  * call. This class then answers the C code's questions about the folio's size and its swap entry.
  *

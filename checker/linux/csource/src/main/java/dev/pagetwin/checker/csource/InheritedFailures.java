@@ -120,8 +120,8 @@ public final class InheritedFailures {
      * Whether the base has the same failure when the race in the last step is timed differently. A race is an access by
      * another CPU in the middle of a step.
      *
-     * <p>The moment of a race is given as "just before the step's nth access to a PTE". If the patch adds or removes
-     * accesses, the same n means another moment in the base. So this method tries the race at each possible moment.
+     * <p>The moment of a race is given as "just before the nth read, or write, of a PTE". If the patch adds or removes
+     * accesses, the same n means another moment in the base. So this method searches anew for a failing race.
      */
     private boolean baseLosesSameRace(Bounds bounds, Compare compare, List<Op> steps, Divergence patchFailure) {
         Op lastStep = steps.get(steps.size() - 1);

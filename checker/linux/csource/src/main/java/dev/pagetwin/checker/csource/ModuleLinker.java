@@ -49,9 +49,9 @@ final class ModuleLinker {
     private final UserSources sources;
 
     /**
-     * Null if the user's files have compiled. Otherwise this is the compiler's error, and pagetwin has compiled only
-     * the functions that it needs from that file. The error is reported if one of the other functions is needed after
-     * all.
+     * Null if each of the user's files has compiled as a whole. Otherwise this is the compiler's error, and pagetwin
+     * has compiled only the functions that it needs from that file. The error is reported if one of the other functions
+     * is needed after all.
      */
     private final @Nullable SourceException wholeFileError;
 

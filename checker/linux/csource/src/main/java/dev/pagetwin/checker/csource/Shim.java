@@ -89,7 +89,7 @@ enum Shim {
         return supportFiles;
     }
 
-    /** The kernel functions that Java calls. A file must define at least one of them to use this shim. */
+    /** Some of the kernel functions that pagetwin calls. A file that defines one of them selects this shim. */
     List<String> entryPoints() {
         return entryPoints;
     }

@@ -134,7 +134,7 @@ final class SourceCompiler {
         return sources.hasTrylock();
     }
 
-    /** Maps the names of all defined functions to their signatures. */
+    /** Maps the names of the functions in the C files, but not in headers, to their signatures. */
     Map<String, String> functionSignatures() {
         return sources.functionSignatures();
     }

@@ -257,7 +257,7 @@ public final class SourceDesign implements Design {
         return !hasPageTableCode();
     }
 
-    /** Whether the saved tags of each slot are the C code's whole state. The first call runs a short random test. */
+    /** Whether the saved tags of each slot are the C code's whole state. The first call may run a random test. */
     @Override
     public synchronized boolean addsOnlyTagsPerSlot() {
         if (savesBySlot == SavesBySlot.NOT_TESTED_YET) {
@@ -363,7 +363,7 @@ public final class SourceDesign implements Design {
     }
 
     /**
-     * Why the runs so far leave the patch untested; empty if every branch that it changes ran.
+     * Why the runs so far leave the patch untested; empty if all its changes count as tested.
      *
      * <p>If the base has failed too, this method first removes all failed runs from the coverage, for good. Such a
      * failure is not blamed on the patch, but may hide a bug of the patch. So only passing runs count as a test.

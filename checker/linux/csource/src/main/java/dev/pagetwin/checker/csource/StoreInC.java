@@ -21,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * optional: if the C files lack them, the Java versions run.
  *
  * <p>If a C hook takes only one page, this class calls it for each page of a large folio. That loop is then pagetwin's
- * and not the user's, and the test report says so in a note (a {@link Substitution}).
+ * and not the user's, and the test report says so in a note (a {@link Substitution}). The exception is {@code
+ * arch_prepare_to_swap}, which is always called once per folio.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;

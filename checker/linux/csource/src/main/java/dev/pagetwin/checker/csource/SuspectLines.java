@@ -44,7 +44,7 @@ final class SuspectLines {
 
     /** The lines that at least one passing step of the same kind ran. */
     private final BitSet linesOfSomePassingStep = new BitSet();
-    /** The lines that every passing step of the same kind ran. */
+    /** The lines that every passing step of the same kind ran. A step that ran no line does not count. */
     private final BitSet linesOfEveryPassingStep = new BitSet();
 
     private boolean hasPassingStep;

@@ -87,7 +87,7 @@ final class TagCalls {
     }
 
     /**
-     * Calls {@code mte_sync_tags} for a PTE that is being set. Returns false if the user's files do not define it.
+     * Calls {@code mte_sync_tags} if the PTE being set needs it. Returns false if the user's files do not define it.
      *
      * <p>To allow races, the model may split the initialisation of a page's tags into two steps. The first takes
      * PG_mte_lock and writes the tags. The second sets PG_mte_tagged. The C function cannot be split, so it is not
@@ -124,7 +124,7 @@ final class TagCalls {
         return savePageOfFolio(headPfn, firstSlot, folioPages, /* pageIndex= */ 0);
     }
 
-    /** Like {@link #saveFolio}, but passes the folio's page number {@code pageIndex} instead of its head. */
+    /** Like {@link #saveFolio}, but passes the page at {@code pageIndex} in the folio instead of its head. */
     boolean savePageOfFolio(int headPfn, @SlotNo int firstSlot, int folioPages, int pageIndex) {
         hookFolio.beginSave(headPfn, firstSlot, folioPages);
         long errno = sandbox.call("prepare_to_swap", headPfn + pageIndex);
@@ -136,7 +136,7 @@ final class TagCalls {
         restorePageOfFolio(firstSlot, headPfn, folioPages, /* pageIndex= */ 0);
     }
 
-    /** Like {@link #restoreFolio}, but passes the folio's page number {@code pageIndex}, and that page's slot. */
+    /** Like {@link #restoreFolio}, but passes the page at {@code pageIndex} in the folio, and that page's slot. */
     void restorePageOfFolio(@SlotNo int firstSlot, int headPfn, int folioPages, int pageIndex) {
         hookFolio.beginRestore(headPfn, firstSlot, folioPages);
         @SlotNo int slot = Ids.slot(firstSlot + pageIndex);

@@ -6,7 +6,7 @@ import java.util.Arrays;
 /**
  * Converts the tags of one page between the model's size and the C code's. Both are packed as {@link NibbleTags}.
  *
- * <p>A page of the model has fewer granules than the full page that the C code sees. So each granule of the model
+ * <p>A page of the model may have fewer granules than the full page that the C code sees. Each granule of the model
  * stands for a run of granules in C. For example, the model's two tags {@code 3 7} are {@code 3 3 3 3 7 7 7 7} in a
  * full page of eight granules.
  */

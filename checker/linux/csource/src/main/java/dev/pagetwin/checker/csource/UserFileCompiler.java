@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Shim} stands in for it: its <em>stub header</em> imitates part of the kernel's API, and takes the place of
  * each header that is missing.
  *
- * <p>If a whole file does not compile, an <em>excerpt</em> is tried. The excerpt has only the functions that are called
- * from outside the file (messages call them "hooks"), and what they use. For example, {@code kernel/mte.c} needs an
- * excerpt, because the stub header does not support its code for system registers and ptrace.
+ * <p>If a whole file does not compile, an <em>excerpt</em> is tried. The excerpt keeps the functions that are called
+ * from outside the file (messages call them "hooks"), the global variables, and what these use. For example, {@code
+ * kernel/mte.c} needs an excerpt, because the stub header does not support its code for system registers and ptrace.
  *
  * <p>Two kinds of probes are inserted. {@link SourceCoverage} puts one into each basic block of the C text, to report
  * untested code. {@link LineProbes} later puts one at each source line of the assembly, to locate a crash.

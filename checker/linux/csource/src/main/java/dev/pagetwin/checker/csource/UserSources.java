@@ -161,7 +161,7 @@ final class UserSources {
         return hasTrylock;
     }
 
-    /** Maps the names of all defined functions to their signatures. */
+    /** Maps the names of the functions in the C files, but not in headers, to their signatures. */
     Map<String, String> functionSignatures() {
         Map<String, String> functions = new HashMap<>();
         parsedFiles.values().forEach(file -> functions.putAll(file.functionSignatures()));

@@ -90,7 +90,7 @@ public final class AnyCalls {
         return forms;
     }
 
-    /** Every program has one data file. Calls on that file are tried only if the program maps it or makes one too. */
+    /** Every program has one data file. Calls on it are tried only if the program maps it or has such a call. */
     private static List<CallType> typesToTry(Program program) {
         boolean usesFile = program.uses(Arg.MAP) || program.calls().stream().anyMatch(call -> isOnFile(call.type()));
         return Stream.of(CallType.values())
@@ -125,7 +125,7 @@ public final class AnyCalls {
         return type == CallType.FILE_SYNC || (type.takes(Arg.OFF) && !type.takes(Arg.VA));
     }
 
-    /** A value that no call of the test uses. If a later read sees this value, the candidate must have written it. */
+    /** If possible, a value that no call of the test uses, so that only a candidate can have written it. */
     private static int unusedValue(Program programInFile, Arg arg) {
         return IntStream.rangeClosed(1, arg.max())
                 .filter(value -> programInFile.calls().stream().noneMatch(call -> call.get(arg) == value))

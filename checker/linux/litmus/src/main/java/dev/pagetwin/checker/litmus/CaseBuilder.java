@@ -214,7 +214,7 @@ final class CaseBuilder {
     /**
      * In a race, the first thread is paused while the second runs. With {@code resume=500} on a call of the second
      * thread, the first thread goes on 500 ns into that call. With {@code resume-flush=2}, it goes on during that
-     * call's second TLB flush, which takes two CPUs.
+     * call's second TLB flush. That argument needs two CPUs.
      */
     private static void checkResume(Call call, LitmusWord line, boolean inSecondThread, Call setup) {
         if (call.has(Arg.RESUME)) {

@@ -37,10 +37,10 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         REQUIRE,
         /**
          * A precondition of the test. It is checked like {@link #REQUIRE}, but a case that breaks it is inconclusive
-         * instead of failed.
+         * instead of failed. In a test with an {@code any} line, it need hold for only one choice of calls.
          */
         ASSUME,
-        /** Some outcome matches, on some page. */
+        /** Some outcome matches, on some page. With an {@code any} line, one choice of calls is enough. */
         EXISTS;
 
         /** The kind that a line with this first word has, or null if the line is no claim. */

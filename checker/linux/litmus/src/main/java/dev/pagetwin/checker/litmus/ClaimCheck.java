@@ -72,8 +72,8 @@ public final class ClaimCheck {
     }
 
     /**
-     * Returns why the claim is not met, or null if it holds. It holds if no case breaks it, all its facts are known,
-     * and all runs are complete.
+     * Returns why the claim is not met, or null if it holds. It holds if no case breaks it, and each of {@link
+     * ClaimEvaluation#casesLeftToJudge} has complete runs, in which the claim's facts are known.
      */
     private @Nullable UnmetClaim whyNotMet(@Nullable Column base) {
         if (evaluation.applicableCases().isEmpty()) {

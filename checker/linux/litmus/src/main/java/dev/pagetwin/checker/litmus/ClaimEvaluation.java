@@ -117,15 +117,15 @@ record ClaimEvaluation(Litmus test, Claim claim, Column column) {
     }
 
     /**
-     * Describes the run with the fewest calls that satisfies an {@code exists} claim. Null for another claim, or if
-     * there is no such run.
+     * Describes a run that satisfies an {@code exists} claim, with the fewest calls chosen for {@code any}. Null for
+     * another claim, or if there is no such run.
      */
     @Nullable
     String describeShortestWitness() {
         if (claim.kind() != Claim.Kind.EXISTS) {
             return null;
         }
-        // The cases are sorted by their number of calls.
+        // The cases are sorted by the number of calls that were chosen for "any".
         for (Litmus.Case testCase : applicableCases()) {
             if (isWitness(testCase)) {
                 return "shortest witness of " + claim.text() + ": " + describeWitness(testCase);

@@ -11,7 +11,7 @@ public interface Column {
     /** Whether each run of a case was made, and has an outcome. */
     boolean isComplete(Litmus.Case testCase);
 
-    /** What sets a run with an outcome apart from the other runs of its case. Empty if the case has only one. */
+    /** What sets a run with an outcome apart from the other runs of its case. May be empty. */
     String describeRun(Litmus.Case testCase, RunOutcome outcome);
 
     /** Whether the outcomes are those that the model allows, and not those that a kernel has shown. */

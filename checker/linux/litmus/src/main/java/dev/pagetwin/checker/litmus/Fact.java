@@ -41,7 +41,7 @@ public record Fact(int call, String name) {
         /** The possible values, as a list such as {@code 0,1} or {@code 0..18}. For {@link #MEASURE}, a description. */
         private final String range;
 
-        /** The unremarkable value. A printed table of outcomes leaves the fact out if every outcome has this value. */
+        /** The unremarkable value. A table omits a fact that always has it, unless the test asks for the fact. */
         private final String usual;
 
         /** A type of which every value is worth printing. */

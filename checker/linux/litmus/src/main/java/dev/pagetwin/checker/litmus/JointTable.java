@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
  * implementation that runs on pagetwin's model. The columns are independent, and their page sizes may differ.
  *
  * <p>Each row counts the runs with one <em>outcome</em>. An outcome is made of the <em>facts</em> that the calls have
- * reported, such as their results. Facts that only some columns know are hidden. {@link ColumnComparison} finds these
- * facts, and decides whether the columns differ.
+ * reported, such as their results. If a design is in the table, facts that only some outcomes know are usually hidden.
+ * {@link ColumnComparison} finds these facts, and decides whether the columns differ.
  *
  * <p>A row is marked as a <em>gap</em> in the model if a real kernel has its outcome, but the model does not allow it.
  */

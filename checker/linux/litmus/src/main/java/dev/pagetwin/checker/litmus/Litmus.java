@@ -63,7 +63,7 @@ public record Litmus(
         Set<Map<String, String>> partlyRunnableFamilies) {
     public static final String EXTENSION = ".litmus";
 
-    /** The most cases that a test may have. */
+    /** The most cases that a test may have before its {@code any} lines are expanded. */
     static final int MAX_CASES = Ranges.MAX_VALUES;
 
     /** Matches a {@code setup} line that has {@code swap=} outside a comment. */

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads litmus tests, also the committed ones by their names. */
+/** Reads litmus tests from files. */
 public final class LitmusFiles {
     private LitmusFiles() {}
 

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * <p>The parser first sorts the lines by kind. Then it builds one <em>case</em>, a concrete program, for each
- * combination of the variables' values, and parses the claims against these cases. So every mistake shows at once,
- * before any kernel is built.
+ * combination of the variables' values, and parses the claims against these cases. So a mistake in any case shows
+ * before a kernel is built.
  *
  * <p>{@code word.rejectUnless(condition, text)} throws the error "found WORD, expected TEXT" if the condition is false.
  */

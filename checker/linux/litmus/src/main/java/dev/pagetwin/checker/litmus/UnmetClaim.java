@@ -31,7 +31,7 @@ public record UnmetClaim(
         RUNS_MISSING
     }
 
-    /** Whether a run contradicts the claim, whoever is to blame. */
+    /** Whether the claim does not hold for the runs that were made, whoever is to blame. */
     public boolean isBroken() {
         return EnumSet.range(Cause.BROKEN, Cause.BROKEN_IN_GAP).contains(cause);
     }

@@ -17,7 +17,7 @@ final class BitWriter {
         writeAt = at;
     }
 
-    /** Appends the low {@code width} bits of the value, and writes each byte that is complete. */
+    /** Appends a value, which must fit in {@code width} bits, and writes each byte that is complete. */
     void append(byte[] out, int value, int width) {
         pendingBits |= (long) value << pendingBitCount;
         pendingBitCount += width;

@@ -4,7 +4,7 @@ import java.util.function.LongPredicate;
 
 /**
  * A store for saved tags. A record is the packed tags of one swapped-out page. Keys are non-negative, and adjacent
- * slots have adjacent keys.
+ * slots of one swap device have adjacent keys.
  *
  * <p>{@link #put}, {@link #getEvenFromFile} and {@link #prefetch} may sleep, so they may allocate and do I/O.
  * {@link #get} runs under the page table lock and {@link #remove} under the swap device lock. Neither may sleep or do

@@ -51,7 +51,7 @@ record KernelOpener(
      * Opens the kernel on which {@code linux run} runs its tests. If there are several kernels, or any designs, the
      * result runs the tests on all of them, and prints a table with a column for each kernel and each design.
      *
-     * @param designs Java implementations of the code that saves tags. They run in the model, and not under QEMU
+     * @param designs implementations, in Java or C, that run in the model, and not under QEMU
      */
     OpenKernel openForTests(List<LitmusDesigns.DesignUnderTest> designs) {
         Map<String, KernelOptions> optionsByKernel = kernel.splitByKernel();

@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Runs the tests of {@code pagetwin linux run} on kernels under QEMU. A test is a program or a litmus test, which is a
  * short list of system calls. With {@code --watch}, {@link #run} is called again whenever a file is saved, and the
- * guests stay booted between the calls.
+ * guests stay booted between the calls, unless the kernel has changed.
  */
 final class KernelTestRunner implements TestRunner {
     /** The values of {@code --exhaustive}, {@code --threads} and {@code --out}. */

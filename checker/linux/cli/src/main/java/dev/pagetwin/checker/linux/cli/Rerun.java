@@ -11,8 +11,7 @@ import picocli.CommandLine.Model.OptionSpec;
 /** The lines of a report that say how to run its command again. */
 final class Rerun {
     /**
-     * The options that can change what a command on a kernel finds. The others concern only this machine, or the
-     * output.
+     * The options that can change what a command on a kernel finds, except {@code --llvm}, which {@link #lines} adds.
      */
     private static final List<String> OPTIONS = List.of(
             "--tree",

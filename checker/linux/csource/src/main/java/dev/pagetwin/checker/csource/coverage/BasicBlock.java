@@ -50,7 +50,7 @@ record BasicBlock(Unit precedingUnit, List<String> guard, boolean isBracelessBod
         return words;
     }
 
-    /** Whether the block runs only together with a {@code WARN} or a {@code BUG}. A passing test never reaches it. */
+    /** Whether the block runs only together with a {@code WARN} or a {@code BUG}. No test is required to reach it. */
     boolean runsOnlyWithWarnOrBug() {
         boolean isGuardedByWarning = guard.stream().anyMatch(word -> word.matches("(VM_)?WARN(_\\w+)?"));
         return isGuardedByWarning || units.stream().anyMatch(unit -> isCrash(unit) || isUnconditionalWarning(unit));

@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <p>A block is changed if the old file has no block with the same tokens. So layout does not matter, and a block that
  * was only moved is not changed. A block that runs only with a {@code WARN} or {@code BUG} never counts as changed,
- * since no passing test reaches it.
+ * since a passing test normally does not reach it. For deleted blocks, see {@link #blocksBeforeDeletions}.
  */
 final class BlockDiff {
     /** The first line of each function that the patch adds or changes. */

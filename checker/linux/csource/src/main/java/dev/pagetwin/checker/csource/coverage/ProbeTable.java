@@ -46,7 +46,7 @@ final class ProbeTable {
      * Registers a file, and gives probe numbers to its functions. A function in a header gets probes only if the patch
      * changes it, or if it uses a changed definition.
      *
-     * @param changedNames the macros, constants and variables that the patch changes
+     * @param changedNames the macros, constants and variables that the patch changes, and the definitions that use them
      */
     void addFile(Path file, Set<String> changedNames) throws IOException {
         List<SourceFunction> functions = parseFunctions(file, CFile.textOf(file));

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param isChanged whether the patch adds or changes the function
  * @param isReported whether reports mention the function. An unchanged function of a header is not reported. It gets
  *     probes only so that we can tell whether it has used a macro or variable that the patch changes
- * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
+ * @param changedBlocks the indices of the blocks that count as changed by the patch: see {@link BlockDiff}
  * @param countParameter the name of the parameter that counts pages or PTEs; null if there is none, or if the function
  *     is static
  */

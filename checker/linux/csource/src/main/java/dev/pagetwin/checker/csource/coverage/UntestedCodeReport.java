@@ -113,7 +113,7 @@ public final class UntestedCodeReport {
                 .sorted(Comparator.comparingInt(probed -> probed.function().isStatic() ? 1 : 0));
     }
 
-    /** Why the patch is not fully tested; empty if every block that it changes ran. */
+    /** Why the patch is not fully tested; empty if all its changes count as tested. */
     public List<String> untestedChanges() {
         Stream<ProbedFunction> neverCalled = executed.uncalledFunctions().filter(ProbedFunction::isChanged);
         Stream<ProbedFunction> countNeverAboveOne =
@@ -147,7 +147,7 @@ public final class UntestedCodeReport {
         return definitions.describeUnused(executed.compiledFiles(), used).stream();
     }
 
-    /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
+    /** The calls that ran, but whose effect the model cannot see, such as barriers and cache flushes. */
     private Stream<String> inertCalls() {
         return InertCalls.findAmong(executed.tokensThatRan()).stream()
                 .distinct()

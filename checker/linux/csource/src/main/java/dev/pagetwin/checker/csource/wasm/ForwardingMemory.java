@@ -11,9 +11,9 @@ import run.endive.wasm.types.MemoryLimits;
  * The memory of a WebAssembly sandbox, with a range of addresses whose accesses are forwarded to Java. Through that
  * range, the kernel's C code works directly on the data of the Java model.
  *
- * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each access at or above that address is
- * forwarded to a {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For page table code
- * these words are the model's PTEs. For the C code that saves MTE tags, they are the {@code struct page} array instead.
+ * <p>Addresses below {@link #FORWARDED_BASE} are ordinary WebAssembly memory. Each integer load or store at or above
+ * that address is forwarded to a {@link ForwardedWords}, as a read or write of a 64-bit word, in program order. For
+ * page table code these words are the model's PTEs. For MTE tag code, they are the {@code struct page} array.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 public final class ForwardingMemory implements Memory {

@@ -174,7 +174,7 @@ public final class DesignColumn implements Column {
         return new OutcomeTable<>(test.withCases(shown), this, /* base= */ null);
     }
 
-    /** For each distinct reason why runs have failed, the shortest failure. */
+    /** For each distinct reason why runs have failed, the first failure. */
     public List<DesignFailure> failures() {
         return results.failures();
     }

@@ -61,10 +61,7 @@ record DesignResults(CaseRunner runner, RunnableCases runnable, Map<Object, Case
         return Optional.ofNullable(resultsByCase.get(testCase.key())).orElseThrow();
     }
 
-    /**
-     * The first failure for each distinct reason. Cases with fewer calls come first, so the first failure is also the
-     * shortest.
-     */
+    /** The first failure for each distinct reason. Cases with fewer calls chosen for {@code any} come first. */
     List<DesignFailure> failures() {
         Map<String, DesignFailure> byReason = new LinkedHashMap<>();
         for (Litmus.Case testCase : runnable.test().cases()) {

@@ -85,7 +85,7 @@ record AccessPlans(Call call, PageRange range, FolioSizes sizes) {
         return readFaults(range.va()).thenAccess(loadData(range.va()), reportSignalWithoutValue(Remark.Kind.DATA));
     }
 
-    /** A load by the kernel through a read-only pin ({@code pin_user_pages}). Only an exclusive page can be pinned. */
+    /** A load by the kernel through a read-only pin ({@code pin_user_pages}). An anonymous page must be exclusive. */
     Plan pinnedLoad() {
         FaultPlans faults = readFaults(range.va());
         // Fault the page in, make it exclusive to this process, and then load from it.

@@ -158,8 +158,8 @@ final class AdvicePlans {
     /**
      * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE}. Linux splits the VMA at the ends of the range, and so splits a
      * PMD mapping that crosses an end. The plan does only this PMD split, because the model's VMAs do not have the
-     * flags {@code VM_HUGEPAGE} and {@code VM_NOHUGEPAGE}. The caller must skip any test in which these flags would
-     * matter.
+     * flags {@code VM_HUGEPAGE} and {@code VM_NOHUGEPAGE}. The code that runs the plans skips a test in which these
+     * flags would matter.
      */
     static Plan adviseHugePages(PageRange range) {
         return range.forEachPage(va -> withState(m -> {

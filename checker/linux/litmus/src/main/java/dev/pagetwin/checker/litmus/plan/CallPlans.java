@@ -29,9 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * operations of the specification (the model) correspond to what Linux does in that call. {@link OpCalls} has the
  * reverse mapping.
  *
- * <p>A plan has only operations that Linux could perform in this call, on the call's own pages. So the plan of a load,
- * for example, never has a write fault. If the model does not support a call or an argument, the plan is
- * {@code unsupported(feature)}, and the test is skipped.
+ * <p>A plan has only operations that Linux could perform in this call. So the plan of a load, for example, never has a
+ * write fault. If the model does not support a call or an argument, the plan is {@code unsupported(feature)}, and the
+ * test is skipped.
  *
  * <p>{@code sequence}, {@code runOp} and the other combinators come from {@link Plans}. {@code m} is always the state
  * of the model. {@code call.has(arg)} means that the argument differs from its default.

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  *
  * <p>A <em>policy</em> decides where several behaviours would be correct, such as whether {@code MADV_PAGEOUT} skips a
  * folio. A litmus test follows the usual policy of one release. The command {@code conform}, which checks a real kernel
- * against the model, allows every policy.
+ * against the model, allows every policy unless its workload asks for the usual one.
  */
 public interface KernelChoices {
     /** Which other pages a swap fault may read along with the faulting page. Shmem has no readahead by address. */

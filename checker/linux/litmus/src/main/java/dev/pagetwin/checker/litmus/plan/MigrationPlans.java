@@ -30,8 +30,8 @@ import java.util.function.Predicate;
 
 /**
  * Builds the {@link Plan}s that migrate or split one folio. A plan says which operations of the specification (the
- * model) a call of a litmus test runs. Each plan here isolates the folio, replaces its PTEs with migration entries,
- * moves or splits it, restores the PTEs, and unlocks it.
+ * model) a call of a litmus test runs. A migration or split isolates the folio, replaces its PTEs with migration
+ * entries, moves or splits it, restores the PTEs, and unlocks it.
  *
  * <p>The combinators come from {@link Plans}. {@code prefer} and {@code usually} give Linux's normal choice, where a
  * kernel would also be free to choose otherwise. {@code m} is always the state of the model. {@code busy} is false in

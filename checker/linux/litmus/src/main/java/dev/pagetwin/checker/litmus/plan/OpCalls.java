@@ -34,7 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * memory access. For example, the operation {@code Munmap} maps to the call {@code munmap}.
  *
  * <p>This is the reverse of {@link CallPlans}, which turns a call into operations. A unit test checks the round trip:
- * running the call on the model must perform the original operation, with the same arguments.
+ * running the call on the model performs the original operation with the same arguments, unless that would change
+ * nothing.
  */
 public final class OpCalls {
     private OpCalls() {}

@@ -162,7 +162,7 @@ final class Plans {
 
     // ---- choices
 
-    /** Explores each of the plans as an alternative. Used where Linux's behaviour depends on timing. */
+    /** Explores each of the plans as an alternative. For example, Linux's behaviour may depend on timing. */
     static Plan either(Plan... plans) {
         return (m, kernel) -> {
             List<PlanMove> moves = new ArrayList<>();
@@ -186,8 +186,8 @@ final class Plans {
 
     /**
      * A choice in which each of the plans is correct, so that the kernel's policy decides. Linux's usual policy runs
-     * the first plan that can run, and litmus tests follow that policy. A check of a real kernel against the model
-     * accepts every policy ({@link KernelChoices#triesEveryPolicy}), and so explores all of the plans.
+     * the first plan that can run, and litmus tests follow that policy. A check of a real kernel against the model may
+     * accept every policy ({@link KernelChoices#triesEveryPolicy}), and then explores all of the plans.
      */
     static Plan prefer(Plan... plans) {
         return (m, kernel) -> (kernel.triesEveryPolicy() ? either(plans) : firstThatCanRun(plans)).nextMoves(m, kernel);

@@ -75,7 +75,7 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
         Plan emptyBlock = forEach(
                 now -> now.frames(block),
                 frame -> ifPossible(sequence(runOp(new Migrate.Isolate(frame)), MigrationPlans.evacuate(frame))));
-        // In the last attempt, Storage.Fail also ends the reservation, and isolates the faulting page.
+        // In the last attempt, Storage.Fail also ends the reservation, and isolates the page unless it is pinned.
         boolean isLastAttempt = reservation.tries() + 1 == Storage.TRIES;
         Plan failAsBusy = sequence(
                 runOp(new Storage.Fail(mm, Storage.Why.BUSY)), isLastAttempt ? migrateIfIsolated() : DO_NOTHING);

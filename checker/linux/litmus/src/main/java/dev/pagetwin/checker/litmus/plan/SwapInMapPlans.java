@@ -90,8 +90,8 @@ record SwapInMapPlans(MmId mm, Va va, boolean write, Plan afterFailedAllocation)
     }
 
     /**
-     * Whether a trial of mapping the whole large folio ends with an error. That happens if the swap entries around the
-     * fault no longer match the folio. A rejected operation, such as for a small folio, does not count as an error.
+     * Whether a trial of mapping the whole large folio ends with an error. That can happen if the swap entries around
+     * the fault no longer match the folio. A rejected operation, such as for a small folio, does not count as an error.
      */
     private boolean largeMapWouldFail(Machine m) {
         Op map = new LargeSwapIn.Map(mm);

@@ -70,7 +70,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
 
     /**
      * Reads the page unless the lookup has found it, and then runs {@code finish}. If the allocation fails, or another
-     * task has handled the fault first, {@code finish} is left out.
+     * task has read or freed the slot first, {@code finish} is left out.
      */
     private Plan readUnlessCachedThen(Function<SlotId, Plan> read, Plan finish) {
         Op readWithoutFrame = new SwapIn.Read(mm, Allocation.FAILED, /* bypass= */ false); // fails with ENOMEM
@@ -86,7 +86,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
                 return WAIT; // another task is reading this slot
             }
             Plan readAndFinish = sequence(read.apply(fault.slot()), finish);
-            // Retry can run only if another task has handled the fault meanwhile. Otherwise read the page.
+            // Retry can run only if another task has read or freed the slot meanwhile. Otherwise read the page.
             return firstThatCanRun(runOp(new SwapIn.Retry(mm)), orInjectedFailure(readAndFinish, failedAllocation));
         });
     }
@@ -98,7 +98,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan afterFa
      *
      * <p>There is one hard case. Say that pages 0 to 3 were swapped out one by one. If Linux happened to give them the
      * slots 8 to 11, it reads them back as one large folio. With the slots 8, 10, 9 and 11 it reads a single page. The
-     * model does not know which slots Linux gave them, so it tries both reads.
+     * model does not know which slots Linux gave them, so it tries both reads where it can.
      */
     private Plan readFolioOrPage(SlotId slot) {
         return withState(m -> {

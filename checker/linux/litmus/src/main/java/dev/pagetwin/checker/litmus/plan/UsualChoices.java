@@ -5,7 +5,7 @@ import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.function.Predicate;
 
 /**
- * The simplest {@link KernelChoices}: each call does what it asks for, and no allocation fails.
+ * The simplest {@link KernelChoices}: each call follows Linux's usual policy, and no allocation fails.
  *
  * @param isLinux73 whether the policy is that of Linux 7.3, and not that of 6.12
  */

@@ -48,7 +48,7 @@ final class CaseExploration {
 
     private final Map<RunOutcome, CaseResult.Runs> outcomes = new LinkedHashMap<>();
 
-    /** The known differences from Linux that were met, each with the names of the values that it made unknown. */
+    /** The known differences from Linux that have made values unknown, each with the names of those values. */
     private final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
 
     /** The first run with each kind of divergence, by a short description of that kind. */

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each call advances by <em>moves</em>. A move either runs the call's next operation of the specification, or has no
  * operation and ends the call. Wherever several moves are possible, {@link Decisions} picks one. {@link CaseRunner}
- * repeats the program until all of these choices have been tried.
+ * repeats the program until all of these choices have been tried, or its budget is used up.
  */
 final class CaseRun {
     /** A thread that must still make the program's calls from {@code callIndex} up to, but not including, the end. */
@@ -210,7 +210,7 @@ final class CaseRun {
     }
 
     /**
-     * The known differences from Linux that the run has met, each with the names of the values that it made unknown.
+     * The known differences from Linux that have made values unknown in this run, each with the names of those values.
      */
     Map<ModelLimit, Set<String>> limits() {
         return limits.unknownFactsByLimit();

@@ -25,8 +25,8 @@ import java.util.Map;
 public final class CaseRunner {
     /**
      * The budget of work for one case. Each step (an operation of the specification) costs {@link #FIXED_WORK_PER_STEP}
-     * plus the size of the machine, which is its number of PTEs, frames, swap slots and shmem pages. No further run
-     * starts once the budget is used up.
+     * plus the size of the machine, which is its number of PTEs, frames, swap slots and shmem pages. Once the budget is
+     * used up, runs start only to reach {@link #MIN_RUNS}.
      */
     private static final long WORK_BUDGET = 30_000_000;
 

@@ -176,7 +176,7 @@ final class PageFacts {
         return kernelChoices.followsLinux73() ? headIsExclusive : pageIsExclusive;
     }
 
-    /** The facts of an address that is empty or in swap. */
+    /** The facts of an address that has no page in memory, not even in the swap cache or the page cache. */
     private static void addNoPhysicalPage(Map<String, String> facts) {
         PAGE_FLAGS.forEach(name -> facts.put(name, RunOutcome.NO));
         facts.put("resident", RunOutcome.NO);

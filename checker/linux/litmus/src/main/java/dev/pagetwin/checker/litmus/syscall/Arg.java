@@ -159,7 +159,7 @@ public enum Arg {
     TAGGED("system calls get tagged pointers"),
     /** With {@code large-blocks}, a file system block has 64 KB, which gives the page cache a minimum folio order. */
     FILE("the file is a memfd, or on ext4; text is mapped executable", "memfd disk text large-blocks"),
-    /** Tests large file offsets: with {@code origin=32}, the memfd's pages lie on both sides of the offset 4 GiB. */
+    /** Tests large file offsets: with {@code origin=32 below=3}, page 3 of the memfd is at the offset 4 GiB. */
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
     /**
@@ -210,14 +210,15 @@ public enum Arg {
 
     // The arguments that every call takes: see COMMON.
     /**
-     * The call's n-th allocation fails. If the call then fails, it is repeated without injection, and must complete.
+     * The call's n-th allocation fails. If the call then returns an error, it is repeated without injection, and must
+     * complete. Invisible calls are not repeated, and in an unchecked program only fork is.
      */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
     /** The call must return this error, and change nothing. See {@link Errors}. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
     /**
-     * Only for calls that pass an address to the kernel ({@link CallType#passesAddress}). The result is not predicted,
-     * but compared with the result on the kernel without the patch.
+     * Only for calls that pass an address to the kernel or the CPU ({@link CallType#passesAddress}). The result is not
+     * predicted, but compared with the result on the kernel without the patch.
      */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
     TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),

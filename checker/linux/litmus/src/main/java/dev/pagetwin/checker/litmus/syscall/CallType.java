@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  *   <li>The call's name is {@code load}, and its {@link Arg}s are {@code va} and {@code granule}. So a program may
  *       write {@code load va=2 granule=1}.
  *   <li>The {@link Rule} {@code Reads.LOAD} specifies what the call must do.
- *   <li>The call reports the data that it has read at an address. Most other {@link CallFlag}s matter only when two
+ *   <li>The call reports the data that it has read at an address. Some other {@link CallFlag}s matter only when two
  *       calls race.
  * </ul>
  */
@@ -228,8 +228,8 @@ public enum CallType {
      */
     public boolean isMemoryAccess() {
         boolean touchesContents = this == READ || this == COREDUMP || isByKvmGuest() || takes(Arg.GRANULE);
-        // The calls punch and truncate take a granule too, but are no accesses. Their rules have a fixed effect, while
-        // what an access does depends on whether it faults and on what it reads.
+        // The calls punch, truncate and dma take a granule too, but are no accesses. Their rules have a fixed effect,
+        // while what an access does depends on whether it faults and on what it reads.
         return touchesContents && rule.hasNoFixedEffect();
     }
 

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
 /**
  * Judges whether a memory access was right to succeed or to fail, as {@code do_page_fault} and {@code handle_userfault}
- * decide it. The rules of all reads and writes use this class.
+ * decide it. {@link Reads}, {@link Writes} and {@link Images} use this class.
  */
 final class Faults {
     private Faults() {}
@@ -48,8 +48,8 @@ final class Faults {
     }
 
     /**
-     * Whether the access may raise a userfault. Test programs enable {@code UFFD_FEATURE_SIGBUS}, so they see a
-     * userfault as a SIGBUS.
+     * Whether the access may raise a userfault. Programs without {@code handler=} enable {@code UFFD_FEATURE_SIGBUS},
+     * so they see a userfault as a SIGBUS.
      */
     private static boolean mayUserfault(Memory memory, Page page, Flag access) {
         Vma vma = page.vma();

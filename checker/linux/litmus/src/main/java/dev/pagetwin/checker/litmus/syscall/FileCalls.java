@@ -132,7 +132,8 @@ final class FileCalls {
 
     /**
      * Returns a process's page as it is after a hole was punched in the file under it. If the page is certain to be a
-     * private copy with data, it survives. Any other page may be unchanged or zapped, so both stay possible.
+     * private copy with data, it survives, except in hugetlbfs. Any other page may be unchanged or zapped, so both stay
+     * possible.
      */
     private static Page afterPunch(Memory memory, Page page) {
         boolean mayLackPrivateData = Sets.any(page.values(), PageValue::hasNoPrivateData);

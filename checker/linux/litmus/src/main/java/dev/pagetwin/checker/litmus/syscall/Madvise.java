@@ -69,7 +69,7 @@ final class Madvise {
     private static Rule ruleOfAdvice(Predicate<Vma> accepted, UnaryOperator<Page> change) {
         return new Rule(
                 /* precondition= */ Rule.everyVma(vma -> !vma.mapped() || accepted.test(vma)),
-                /* limit= */ Rule.ALWAYS,
+                /* specificationCovers= */ Rule.ALWAYS,
                 /* judge= */ Madvise::judgeResult,
                 /* effect= */ Rule.changingEachPage(page -> page.vma().mapped() ? change.apply(page) : page));
     }

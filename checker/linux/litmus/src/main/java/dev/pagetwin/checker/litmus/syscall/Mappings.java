@@ -41,8 +41,8 @@ final class Mappings {
             .definedOnlyIf(Rule::hasNoInjectedFailure);
 
     /**
-     * Moves a VMA of 4 GiB, from the call's address to its end, far away and back again. So nothing changes for the
-     * process, but the kernel moves whole page tables ({@code move_normal_pud}).
+     * Moves a {@code wide=yes} VMA, from the call's address to its end, far away and back again. So nothing changes for
+     * the process, but the kernel moves whole page tables ({@code move_normal_pud}).
      */
     static final Rule MREMAP_FAR = Rule.succeedingWithEffect(Rule.ALWAYS, Rule.NO_EFFECT)
             .definedOnlyIf(Rule::hasNoInjectedFailure)

@@ -58,7 +58,7 @@ public record Program(Call setup, List<Call> calls) {
     /**
      * Returns this program without its undefined calls. A call is undefined if the specification cannot predict what it
      * does in the state before it. If a whole race is undefined, its calls are made one after the other instead, and
-     * each is kept if it is defined then.
+     * each is kept if it is defined then. An unchecked program keeps the undefined calls that it may make.
      */
     public Program withoutUndefinedCalls() {
         List<Call> kept = new ArrayList<>();

@@ -51,8 +51,8 @@ final class RaceLimits {
             NUMA_SCAN);
 
     /**
-     * Calls that may be killed, since no other process can notice how far they got. All calls that are
-     * {@link CallType#isInvisibleToProcess}, such as {@code MADV_PAGEOUT}, may be killed too, and are not listed here.
+     * Calls that may be killed, since no other process can notice how far they got. Calls that are {@link
+     * CallType#isInvisibleToProcess}, such as {@code MADV_PAGEOUT}, may be killed too, unless a set above forbids that.
      */
     private static final Set<CallType> KILLABLE =
             EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);

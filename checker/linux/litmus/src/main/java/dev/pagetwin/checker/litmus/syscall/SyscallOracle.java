@@ -30,7 +30,8 @@ public record SyscallOracle(List<Memory> states) {
     }
 
     /**
-     * Returns the oracle after a step. The step must be one whose behaviour the specification predicts.
+     * Returns the oracle after a step. Unless the program is unchecked, the step must be one whose behaviour the
+     * specification predicts.
      *
      * @param seen one observation for each call of the step
      * @throws Violation if no state and no order of the calls explains them

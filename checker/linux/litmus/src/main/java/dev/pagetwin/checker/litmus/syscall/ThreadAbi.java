@@ -9,8 +9,8 @@ import java.util.stream.Stream;
  * The {@link Rule}s of the calls {@code mte.*}, which test what {@code memory-tagging-extension.rst} and
  * {@code tagged-address-abi.rst} promise a thread.
  *
- * <p>Each such call is a small test of its own. It starts a new thread with a private page. The thread applies
- * the settings in the call's arguments, goes through the event that {@link Arg#ACROSS} names (a fork, for
+ * <p>Each such call is a small test of its own. Except for {@code mte.refusal}, it starts a new thread. The thread
+ * applies the settings in the call's arguments, goes through the event that {@link Arg#ACROSS} names (a fork, for
  * example), observes one thing, and ends. So the right result depends on the arguments alone, and {@link Memory}
  * needs no thread state.
  */

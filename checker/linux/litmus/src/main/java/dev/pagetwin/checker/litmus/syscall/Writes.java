@@ -34,7 +34,7 @@ final class Writes {
     static final Rule DIRECT_READ =
             STORE.definedOnlyIf(Rule::hasNoInjectedFailure).definedOnlyIf(Rule::isNotHugetlb);
 
-    /** Tag store instructions. Test programs never use them in a VMA without {@code PROT_MTE}. */
+    /** Tag store instructions. The specification does not predict them in a VMA without {@code PROT_MTE}. */
     static final Rule STG = STORE.definedOnlyIf(Rule.everyVma(vma -> !vma.mapped() || vma.has(Flag.MTE)));
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
@@ -42,7 +42,9 @@ final class Writes {
 
     private Writes() {}
 
-    /** Whether ptrace may write the tags of the call's page. ptrace can force a write to a read-only private page. */
+    /**
+     * Whether ptrace may write the page's tags. It can force a write to a read-only private page, except on hugetlb.
+     */
     static boolean canPokeTags(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         boolean canForceWrite = !vma.shared() && !memory.usesHugetlb();

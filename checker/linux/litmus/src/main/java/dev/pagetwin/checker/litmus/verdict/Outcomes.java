@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  *
  * <p>A litmus test is a short list of calls, with one <em>case</em> for each choice of values for its variables. A run
  * reports <em>facts</em>, such as the tag that call 5 has read, and together they are its <em>outcome</em>. A
- * <em>claim</em> is an assertion about the outcomes, such as {@code require 5:tag=1}. No run has failed pagetwin's own
- * checks, such as that no tag is lost, but claims may still fail.
+ * <em>claim</em> is an assertion about the outcomes, such as {@code require 5:tag=1}. pagetwin's own checks, such as
+ * that no tag is lost, have found no new bug, but claims may still fail.
  *
  * @param table the outcomes of each case
  * @param openClaims the result of each claim that does not hold, or cannot be judged
@@ -48,7 +48,7 @@ public record Outcomes(
         return messageOfFirstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
     }
 
-    /** Why a limit of the model leaves the test inconclusive: a fact is unknown, or runs were left out. Else empty. */
+    /** Why a claim is beyond the model, or else why runs were left out. Empty if neither is so. */
     Optional<String> whyBeyondModel() {
         return messageOfFirstClaim(TestResult::isBeyondModel)
                 .or(() -> Optional.ofNullable(limits.whyRunsWereLeftOut()));

@@ -1,5 +1,5 @@
 /**
- * Boots a kernel under QEMU, makes calls in it and reads its state. This is the first group of packages, and uses no
- * other.
+ * Boots a kernel under QEMU, makes calls in it and reads its state. This is the first group of packages in its
+ * module, and uses no other.
  */
 package dev.pagetwin.checker.linux.guest;

@@ -101,7 +101,7 @@ final class AbandonReasons {
         if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
             return "the hugetlb pool ran out";
         }
-        // LIMIT is a cgroup's memory limit, and IO_ERRORS makes swap I/O fail.
+        // LIMIT is a cgroup's memory limit, and IO_ERRORS lets fail-nth make swap I/O fail.
         if (program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS)) {
             return "a call failed for good after an injected failure";
         }

@@ -9,7 +9,7 @@ import java.util.List;
  * @param log what the kernel printed, apart from a crash
  * @param waitStatus as from wait(2); negative if the program has not ended
  * @param failures what the kernel did wrong: a crash, a broken rule or invariant, or leaks
- * @param exceededLimit the budget that the run has used up; empty if it has ended by itself
+ * @param exceededLimit the limit that has cut a run short, such as "4 MB of output"; empty if none has
  * @param descriptionOfChecks what was checked, for the report
  * @param rulesForReview the broken rules that only ask for review
  */

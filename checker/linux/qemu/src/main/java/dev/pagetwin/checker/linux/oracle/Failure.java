@@ -113,7 +113,7 @@ public record Failure(
         /** A broken rule for page tables and TLBs. The subject is "RULE in FUNCTION". */
         BREACH(Source.MONITOR, ""),
 
-        // The crashes. The subject is the function that has crashed.
+        // The crashes. The subject is the function that has crashed, or the system call for a stall that spins.
         WARNING(Source.CRASH, "WARNING"),
         BUG(Source.CRASH, "BUG"),
         OOPS(Source.CRASH, "oops"),

@@ -27,8 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Finds out which optional features a kernel has, so that test programs use only what the kernel supports.
  *
  * <p>Each {@link Feature} has a <i>probe</i>: a short program that uses it. The feature counts as present unless a call
- * of the probe is refused, or the probe fails to raise the feature's counter in {@code /proc/vmstat}. A few features
- * are decided from the guest's configuration instead.
+ * of the probe is refused, the executor (our program in the guest) fails, or the probe fails to raise the feature's
+ * counter in {@code /proc/vmstat}. A few features are decided from the guest's configuration instead.
  */
 public final class FeatureProbe {
     /** A setup is the first line of a program, and holds its settings. This setup leaves all at their defaults. */
@@ -92,7 +92,7 @@ public final class FeatureProbe {
         return new Capabilities(release, pageSize, missing, countsSlabsExactly);
     }
 
-    /** The probes that work on a kernel. Together they use each of its features. */
+    /** The probes of the features that a kernel has, except for probes that make no calls. */
     public static List<Program> programs(Capabilities kernel) {
         return CallTable.features().stream()
                 .filter(kernel::has)

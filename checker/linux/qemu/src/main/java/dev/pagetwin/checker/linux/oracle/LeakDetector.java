@@ -51,7 +51,7 @@ public final class LeakDetector {
     public enum CacheGrowth {
         STOPS,
         CONTINUES,
-        /** The kernel has crashed or stalled before the last run. */
+        /** The kernel has crashed or stalled during the runs or the readings. */
         UNKNOWN
     }
 

@@ -15,7 +15,7 @@ import java.util.Map;
  * @param implied the failures for the other counters
  */
 record Leaks(List<Failure> reported, List<Failure> implied) {
-    /** Makes a failure of each counter's drift. Secondary counters of reclaimable memory are left out. */
+    /** Makes a failure of each counter's drift. Reclaimable slab caches are left out unless they are primary. */
     static Leaks of(Map<LeakCounter, Long> drift, Vm vm) {
         List<Failure> reported = new ArrayList<>();
         List<Failure> implied = new ArrayList<>();

@@ -87,7 +87,7 @@ public record Outcome(
      * finds a wrong value even if a broken rule or a wrong PTE came before it.
      */
     public @Nullable Failure findWrongValue(int pageSize) {
-        return new CallJudge(program, trace, pageSize, /* prefixes= */ new HashMap<>(), /* checksPageTables= */ false)
+        return new CallJudge(program, trace, pageSize, /* cache= */ new HashMap<>(), /* checksPageTables= */ false)
                 .judge()
                 .failure();
     }

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The page table entries of one process on a real kernel, after a call of a test program. {@link #check} verifies that:
  *
  * <ul>
- *   <li>no PTE allows more than its VMA, and a PTE is tagged if and only if its VMA is;
+ *   <li>no PTE allows more than its VMA, and a PTE that user space can access is tagged if and only if its VMA is;
  *   <li>each contpte block keeps the {@link ContpteRule}s. Such a block is an aligned run of PTEs with the contiguous
  *       bit, which a TLB may cache as one entry;
  *   <li>the entries of each hugetlb page agree with each other.

@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>The program runs once, while {@link MonitoredRuns} looks for crashes, broken TLB rules and broken invariants.
- *   <li>If nothing has failed, the program is repeated for as long as one of the kernel's leak counters grows, such as
- *       the number of objects in a slab cache.
+ *   <li>If nothing has failed, the program is repeated while one of the kernel's leak counters grows, such as the
+ *       number of objects in a slab cache, but at most {@link Runner#LEAK_READINGS} times.
  *   <li>If a TLB rule was broken, a second pass repeats all of this. It collects the kernel stacks for the report,
  *       which the first pass did not keep.
  * </ol>

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param sentence the rule in words
  * @param onKernels how the rule is checked on a real kernel
  * @param bug the kernel's seeded bug, by the name of its entry in {@code checker/linux/bench/cases.toml}
- * @param modelBug the name of the model's seeded bug; empty if the model cannot have one
+ * @param modelBug the name of the model's seeded bug; empty if there is none
  * @param model a phrase that says how the model is checked for this rule, or why it is not; see {@link #inModel}
  */
 public record RuleRow(String name, String sentence, KernelCheck onKernels, String bug, String modelBug, String model) {

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>Runs are deterministic: a method that starts from the initial state always gives the same answer. The runner also
- * adds up the work that all runs have done ({@link #cost()}), and which kernel code they have reached ({@link
+ * adds up the work of the runs without a pause ({@link #cost()}), and which kernel code all runs have reached ({@link
  * #coverage()}).
  *
  * <p>Every method that needs the guest boots a VM if necessary. So it throws {@link Crash} if the kernel crashes before
@@ -215,8 +215,8 @@ public final class Runner implements AutoCloseable {
      * Continues a paused program, and pauses it again.
      *
      * @param program the paused program with further calls appended
-     * @param unchecked whether to ignore what the calls observe, and look only for crashes. That is for calls whose
-     *     result the specification does not define
+     * @param unchecked whether to ignore what the calls observe. That is for calls whose result the specification does
+     *     not define. Crashes and broken rules still count
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = runRemainingCalls(program, /* profile= */ false);
@@ -348,7 +348,7 @@ public final class Runner implements AutoCloseable {
         return errorsBetweenPrograms;
     }
 
-    /** The work done so far, in average calls. Unlike time, it is the same in every run. */
+    /** The work done so far, in average calls; paused programs do not count. Unlike time, it is deterministic. */
     public long cost() {
         return cost;
     }

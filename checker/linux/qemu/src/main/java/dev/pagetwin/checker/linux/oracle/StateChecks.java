@@ -11,9 +11,9 @@ import java.util.SortedMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of checking the specification's invariants on a real kernel during one run. After each call, our QEMU
- * plugin reads the kernel's frames, swap slots and mappings into a {@link GuestState}, which an
- * {@link InvariantChecker} checks.
+ * The result of checking the specification's invariants on a real kernel during one run. After a call, our QEMU plugin
+ * reads some of the kernel's frames, swap slots and mappings into a {@link GuestState}, which an {@link
+ * InvariantChecker} checks.
  *
  * <p>An invariant is checked only if the plugin can read the part of the state that it needs, such as the swap slots.
  *
@@ -27,8 +27,8 @@ public record StateChecks(
     static final StateChecks NONE = new StateChecks(Map.of(), /* failure= */ null);
 
     /**
-     * The names of the invariants and monitors that are checked, each with the part of the state that it needs. A
-     * monitor is an invariant about the order of page table writes and TLB flushes.
+     * The names of the invariants and monitors that are checked on a {@link GuestState}, each with the part that it
+     * needs. A monitor is a rule about the hardware events of a step, such as writes to a contpte block.
      */
     public static final Map<String, Part> PART_BY_INVARIANT = partsByInvariant();
 

@@ -75,8 +75,8 @@ public final class CoverageNotes {
         if (passedUninterrupted) {
             CoverageAdvice.advice(report).forEach(advice -> summary.note(Topic.UNTESTED, advice));
         }
-        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although the condition that
-        // guards it has run. An EXEMPT line cannot run in this guest, whatever the test program.
+        // Two kinds of lines do not count. A FOLDED line has no instruction of its own, although the code near it
+        // has run. An EXEMPT line cannot run in this guest, whatever the test program.
         report.places(Status.FOLDED).forEach(place -> summary.note(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> summary.note(Topic.UNCOUNTED, place));
     }

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Builds the diff of one file for the HTML report on a patch ({@link PatchPage}). Each changed line gets a label that
- * says whether it ran in the tests.
+ * Builds the diff of one file for the HTML report on a patch ({@link PatchPage}). A changed line whose coverage is
+ * known gets a label that says whether it ran in the tests.
  */
 final class DiffListing {
     /** The unchanged lines that are shown on either side of a hunk. */

@@ -63,8 +63,8 @@ public final class GuestLimitNotes {
             // The user has turned these checks off.
             summary.note(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
-            // The layout has the addresses and field offsets by which kernel structures are read. It is known only for
-            // a kernel that pagetwin has built from a source tree.
+            // The layout has the addresses and field offsets by which kernel structures are read. Only a kernel that
+            // pagetwin has built from a source tree comes with one.
             summary.detailNote(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
         } else {
             reportUnreadableParts(summary, vm.layout());

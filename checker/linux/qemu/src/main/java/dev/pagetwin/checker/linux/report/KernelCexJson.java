@@ -90,7 +90,8 @@ public record KernelCexJson(
      * A wrong value, such as a data byte, a tag or the result of a call.
      *
      * @param page the page with the value, counted from the first page that the call names
-     * @param allowed the values that the specification allows instead of {@code found}
+     * @param allowed the values that the specification allows instead of {@code found}; for a regression, the value on
+     *     the unpatched kernel
      */
     record MismatchJson(String kind, int page, int granule, long found, List<Long> allowed) {
         static MismatchJson of(Violation.Mismatch value) {

@@ -55,7 +55,7 @@ public record KernelReport(
         String passMessage) {
     /** Decides where a {@link Note} is shown. The complete report and JSON have every note. */
     public enum Relevance {
-        /** Specific to this run, and shown everywhere. */
+        /** Specific to this run. After a new failure, the terminal omits those on what was and was not tested. */
         THIS_RUN,
 
         /**

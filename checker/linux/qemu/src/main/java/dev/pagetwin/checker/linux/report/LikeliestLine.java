@@ -19,7 +19,7 @@ public final class LikeliestLine {
      *
      * <ol>
      *   <li>A line of the hunk ran.
-     *   <li>The hunk has a line with no instruction of its own, whose enclosing condition ran ({@link Status#FOLDED}).
+     *   <li>The hunk has a line that the compiler has merged into nearby code, which ran ({@link Status#FOLDED}).
      *   <li>The hunk changes any code.
      *   <li>The hunk belongs to the patch that is blamed.
      *   <li>The hunk has the most lines that ran.

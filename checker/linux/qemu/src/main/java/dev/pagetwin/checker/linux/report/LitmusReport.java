@@ -65,7 +65,7 @@ public record LitmusReport(
         Sweep base = table.base();
         if (base != null) {
             base.describeUnreportedValues().forEach(text -> lines.add("on the base, " + text));
-            // A result is indirect if it did not come from one ordinary system call. The table does not show that.
+            // A detour is a call that was not made as one ordinary system call. The table does not show detours.
             lines.addAll(base.results().detourNotesThatDifferFrom(table.tested().results()));
         }
         if (base != null && table.countUncomparedCases() > 0) {

@@ -19,16 +19,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The HTML report of a run on a kernel. It shows the verdict, the failures, and the diff of the patch series with a
- * mark on each changed line that says whether it ran. Everything else is in collapsed sections.
+ * mark on each changed line that says whether it ran. Most other parts are in collapsed sections.
  *
  * <p>{@link #html} fills a map for the template {@code patch.mustache}. The template refers by name to the map's keys
  * and to the components of the private records below. The name {@code look} always stands for a CSS class.
  *
  * @param patch the title of the series; empty without one
  * @param verdict the last line of the report
- * @param problems the tests that have failed or are inconclusive
+ * @param problems the new failures and the inconclusive tests
  * @param tables the tables of outcomes of the user's litmus tests
- * @param header the few lines that precede the diff, such as the names of the series and the kernel
+ * @param header the few lines below the verdict, such as the names of the series and the kernel
  * @param changes the behaviour changes: differences from the unpatched kernel that do not fail the run
  * @param coverage which changed lines ran; it has no hunks if there is no series
  * @param summary the brief text of the report

@@ -102,7 +102,7 @@ public record PatchReport(Series series, RunContext context) {
         return wrap("Changed code that ran " + where + ": " + (functions.isEmpty() ? "none recorded" : functions));
     }
 
-    /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */
+    /** Writes the report of a failure that needs no program: a failed boot, or a lost or gained feature. */
     public TestResult explainBoot(TestResult test, Culprit culprit) {
         List<String> attribution = culpritLines(culprit);
         List<String> body = new ArrayList<>(wrap(test.name() + ": " + test.text()));

@@ -14,7 +14,7 @@ import java.util.List;
  * <em>withheld</em>: a report shows its title, but not the system calls that trigger it.
  *
  * <p>The <em>base</em>, which is the kernel without the patch under test, always counts as released. A bug that exists
- * only with the patch is shown in full.
+ * only with the patch is shown in full, unless its program may also trigger a security bug of the base.
  */
 public final class Redaction {
     public static final String ADVICE = advice("calls");
@@ -79,8 +79,8 @@ public final class Redaction {
      *
      * <ul>
      *   <li>Transitions whose failure is withheld.
-     *   <li>If the patch fixes a withheld bug of the base: transitions that passed, but were not compared with the
-     *       base. Any of them might trigger that bug on the base.
+     *   <li>If the patch fixes a withheld bug of the base: transitions that have neither failed nor been compared in
+     *       full with the base. Any of them might trigger that bug on the base.
      * </ul>
      *
      * @param baseFailures the failures that only the base has shown, and that the patch therefore seems to fix

@@ -16,7 +16,7 @@ public final class ReplayNotes {
     private ReplayNotes() {}
 
     /**
-     * Adds a result for each replayed counterexample that has passed or was skipped. A counterexample that has failed
+     * Adds a result for each replayed counterexample that has not failed. A counterexample that has failed
      * ({@code DIVERGED}) is left out, since triage reports it like any other failure.
      */
     public static void addReplayed(KernelSummary summary, List<JobResult.Replayed> results) {

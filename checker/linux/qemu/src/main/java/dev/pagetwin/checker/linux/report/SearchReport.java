@@ -33,9 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param corpus the transitions that the search has made, and the totals of its coverage and counters
  * @param strategyRows for each strategy, such as races or random programs, how many tests it has run and at what cost
- * @param starts the start states that the search was given. They are <em>covering</em>: each valid pair of properties,
- *     such as shared and swapped out, occurs together in one of them
- * @param exploreDepth for {@code linux explore}, which tries every sequence of calls, the length of these sequences;
+ * @param starts the start states that the search was given. Without {@code --state}, they are <em>covering</em>: each
+ *     valid pair of properties, such as shared and swapped out, occurs together in one of them
+ * @param exploreDepth for {@code linux explore}, the most calls that a test makes after its start state;
  *     {@link #NO_DEPTH} for {@code linux check}
  * @param comparison the confirmed differences from the base. Every finished search has this, even without a base. So
  *     null means that a failure or an interrupt has cut the search short

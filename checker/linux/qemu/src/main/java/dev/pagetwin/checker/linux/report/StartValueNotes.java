@@ -48,7 +48,7 @@ final class StartValueNotes {
             boolean observesStartState =
                     transition.after().moveCount() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
-                // countsAsTestOf() drops the values whose effect on the pages cannot be seen in this start state.
+                // countsAsTestOf() drops the values that normally show in the pages, but cannot in this start state.
                 start.values().stream().filter(start::countsAsTestOf).forEach(attempted::add);
                 start.confirmedBy(transition.pages()).stream()
                         .filter(start::countsAsTestOf)

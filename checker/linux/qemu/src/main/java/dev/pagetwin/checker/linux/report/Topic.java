@@ -11,7 +11,7 @@ public enum Topic {
     /** The output of the user's own tests, printed without a label or wrapping. */
     OUTPUT,
 
-    /** Problems of the base, which is the kernel without the patch. */
+    /** Notes on the base, which is the kernel without the patch. */
     BASE,
 
     /** Patches in the middle of the series after which the tree does not compile. */
@@ -22,7 +22,7 @@ public enum Topic {
 
     /** Behaviour changes: differences from the base that the specification allows. */
     CHANGED,
-    /** How many further calls the search has made from the states of memory that differ from the base. */
+    /** How many chains of further calls the search has made from the states of memory that differ from the base. */
     FOLLOWED,
     /** Hardware rules that the kernel broke without any known harm. A person should review them. */
     REVIEW,
@@ -37,7 +37,7 @@ public enum Topic {
 
     /** Failures that do not count, for example because the base has them too. */
     KNOWN,
-    /** How many tested calls ended in a new failure. */
+    /** How many tested calls ended in a failure, if not all failures are known. */
     FAILED,
     /** What could not be tested, and why. */
     SKIPPED,
@@ -64,7 +64,7 @@ public enum Topic {
     COVERAGE,
     /** The additional search on kernels with lockdep. */
     LOCKDEP,
-    /** The results of running a changed {@code contpte.c} in pagetwin's Java model, without QEMU. */
+    /** The results of running C files such as {@code contpte.c} in pagetwin's Java model, without QEMU. */
     MODEL,
     /** How many tests of each kind have run. */
     TESTED,
@@ -74,7 +74,7 @@ public enum Topic {
     TRIAGE,
     /** Tests that the search has not run, or has run only in part. */
     LEFT_OUT,
-    /** Digests of the kernel images, and the builds made for a bisection. */
+    /** Digests of the kernel images, and the builds of patches in the middle of the series. */
     BUILD,
 
     /** The versions of the compiler and of QEMU. */
@@ -97,7 +97,7 @@ public enum Topic {
 
     /** How often each rule of the MTE ABI was checked. */
     PROMISES,
-    /** The results of replaying saved counterexamples. */
+    /** The saved counterexamples that a search could not replay, and why. */
     REPLAYED,
     /** The files that were written. The row has no label and is not wrapped, so that paths stay whole. */
     FILE;

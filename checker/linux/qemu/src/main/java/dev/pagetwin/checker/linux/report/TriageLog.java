@@ -44,7 +44,7 @@ public final class TriageLog {
         return "base, " + question(onBase.question()) + variants + ": " + answer(onBase.answer());
     }
 
-    /** Says what was tried on the base. A "nearby" program is the failing program with one call changed. */
+    /** Says what was tried on the base. A "nearby" program has one call added, dropped, moved or narrowed. */
     private static String question(Attempt.Question question) {
         return switch (question) {
             case SAME_PROGRAM -> "the same program";

@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A search should begin with the system calls that reach the functions that the patch changes. The <em>index</em>
  * ({@link IndexCache}) lists the calls that reach each function of the base, which is the kernel without the patch. But
- * building the index costs more than the search itself, and most bugs show without it. So {@link #prepareSearch} takes
- * two steps:
+ * building the index costs more than the search itself, and most bugs show without it. So if there is a base and
+ * changed code, {@link #prepareSearch} takes two steps:
  *
  * <ol>
  *   <li>Run a short <em>early search</em> without the index. If it finds a new failure, the caller continues that
@@ -149,9 +149,9 @@ record CheckPlanner(
     }
 
     /**
-     * The names of the counterexamples that need no replay. The {@code DIRECTED} strategy tests single calls that aim
-     * at the patch. A counterexample is redundant if the index shows that those calls cover all its paths through the
-     * changed functions.
+     * The names of the counterexamples that need no replay. The index shows that each passes on the base, and that
+     * other counterexamples take all its paths through the changed functions. None is left out unless the
+     * {@code DIRECTED} strategy, which aims single calls at the patch, runs too.
      */
     private Set<String> redundantCounterexamples(@Nullable Index index, Set<Strategy> strategies) {
         if (index == null || !strategies.contains(Strategy.DIRECTED)) {

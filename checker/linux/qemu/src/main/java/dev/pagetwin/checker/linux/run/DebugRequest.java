@@ -18,7 +18,7 @@ public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
     /**
      * The option {@code --gdb}: stop the guest before a call, so that the user can attach gdb.
      *
-     * @param stopBeforeCall the number of that call, counted from 1; null for the failing call
+     * @param stopBeforeCall the number of that call, counted from 1; null for the failing call, or else the first
      * @param files the source files and directories that are compiled with debug information. If empty, these are the
      *     mm files and changed files whose code the program runs
      * @param terminal prints a line at once

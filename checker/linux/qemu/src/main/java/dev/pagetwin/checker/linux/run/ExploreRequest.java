@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The options of {@code linux explore} on a kernel. That command makes every sequence of calls up to a length, from
- * each start state. A start state is a folio in a given condition, such as swapped out and shared.
+ * The options of {@code linux explore} on a kernel. From each start state, that command builds further states with
+ * state-changing calls, and makes every call in each state. A start state is a folio in a given condition, such as
+ * swapped out and shared.
  *
- * @param depth the number of calls after a start state, at least 1
- * @param states the values of {@code --state}, such as {@code backing=shared,folio=pmd}; empty for all start states
+ * @param depth the most calls after a start state, at least 1
+ * @param states the values of {@code --state}, such as {@code backing=shared,folio=pmd}; empty for a set that covers
+ *     every valid pair of values
  */
 public record ExploreRequest(int depth, List<String> states) {
     /** @throws BadInput if a value does not exist, or no kernel could have a state. */

@@ -14,9 +14,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reports which failures of the base (the kernel without the patch) the patch has fixed. Each command collects the
- * failures that only the base has shown, and passes them to {@link #report} when it ends. Each is a {@link Finding}: a
- * failure together with the test programs that cause it.
+ * Reports which failures of the base (the kernel without the patch) the patch has fixed. A search, a replay or a litmus
+ * test collects the failures that only the base has shown, and passes them to {@link #report} when it ends. Each
+ * failure is a {@link Finding}: a failure together with the test programs that cause it.
  */
 record FixedFailures(KernelRun run) {
     /** Adds the confirmed fixes to the summary. Does nothing if the run has failed or was interrupted. */

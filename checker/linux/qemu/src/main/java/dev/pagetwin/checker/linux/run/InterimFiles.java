@@ -15,7 +15,7 @@ import java.util.TreeSet;
  * three files, one after the other:
  *
  * <ol>
- *   <li>{@link #save} writes {@code NAME-unshrunk.cex} as soon as the failure is seen.
+ *   <li>{@link #save} writes {@code NAME-unshrunk.cex} before the judge starts to shrink the failure.
  *   <li>{@link #found} replaces that by {@code NAME-interim.cex} once the failing program is shrunk, unless the failure
  *       is a known bug.
  *   <li>When the search ends, the caller writes the final counterexample, and calls {@link #deleteAndReturnRemaining}.

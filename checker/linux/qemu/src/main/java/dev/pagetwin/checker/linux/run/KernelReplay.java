@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * system calls and the failure that it once showed, and reports for each whether it still fails.
  *
  * <p>If a patch is under test, the base (the kernel without the patch) is used in two ways. A failure is tried on the
- * base, to tell whether the failure is new. A file that passes is also run on the base, to tell whether the patch has
- * fixed something.
+ * base, to tell whether the failure is new. A file that passes, and may have run changed code, is also run on the base,
+ * to tell whether the patch has fixed something.
  *
  * <p>Some files record a <em>behaviour change</em> in place of a failure: a program got one result with the patch and
  * another without it, and the specification allows both.
@@ -77,7 +77,8 @@ public final class KernelReplay {
     }
 
     /**
-     * Replays and reports one input. If it passes, returns its failures on the base, which the patch may have fixed.
+     * Replays and reports one input. If it passes and may have run changed code, returns its failures on the base,
+     * which the patch may have fixed.
      */
     private List<Finding> replayInput(KernelInput input, boolean noFunctionalChange, Debugger debugger) {
         CoveredReplay replay = replayWithCoverage(input);
@@ -152,8 +153,8 @@ public final class KernelReplay {
     }
 
     /**
-     * Reports the failures of one replay in order, and stops after the first that is not a known bug. Later failures
-     * are mostly its consequences. Returns that failure, or the first failure if all are known.
+     * Reports the failures of one replay in order, and stops after the first that fails the run. Later failures are
+     * mostly its consequences. Returns that failure, or else the first failure.
      */
     private Finding reportFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
@@ -171,7 +172,7 @@ public final class KernelReplay {
         return result.failures().get(0);
     }
 
-    /** Decides whether a failure is known or new. If it comes from a race, adds the kernel stacks of the race. */
+    /** Decides whether a failure is known or new. If it is new and comes from a race, adds the race's kernel stacks. */
     private Bug judge(Finding finding) {
         Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
         Bug bug = run.asBug(judgement.finding(), judgement);

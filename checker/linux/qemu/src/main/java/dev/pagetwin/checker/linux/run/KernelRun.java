@@ -43,8 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     each call
  * @param samplePrograms the failing programs, and a few programs for each path through the patch. Lines that the patch
  *     deletes exist only in the base, so these programs later run there to measure the coverage of those lines
- * @param callsReachingPatch the tested system calls that ran changed code. A call is represented by the {@link State}
- *     after it, which includes the way to get there
+ * @param callsReachingPatch the tested system calls that ran changed code and did something new. A call is represented
+ *     by the {@link State} after it, which includes the way to get there
  * @param ranOnBase the base's instructions that have run, for the coverage of deleted lines
  */
 public record KernelRun(
@@ -102,14 +102,14 @@ public record KernelRun(
         return new FailureReporter(target, features, context);
     }
 
-    /** The work that both runners have done so far, counted in average system calls. */
+    /** The work that both runners have done so far, in the unit of {@link Runner#cost}. */
     long cost() {
         return runner.cost() + (base == null ? 0 : base.cost());
     }
 
     /**
-     * Reports a bug that a search has found, and writes its counterexample. A new bug is dropped if it is only a
-     * special case of a bug that was reported earlier.
+     * Reports a bug that a search has found, and writes its counterexample unless the bug is known. A bug that is not
+     * known is dropped if it is only a special case of a bug that was reported earlier.
      *
      * @param strategy the kind of test that has found the bug, such as races
      */

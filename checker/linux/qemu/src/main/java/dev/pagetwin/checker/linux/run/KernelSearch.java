@@ -113,8 +113,8 @@ public final class KernelSearch {
      * Searches with the chosen strategies, within a budget. The failures go to the run's summary.
      *
      * @param tree null for a kernel image
-     * @return the transitions that reached the patch. A later search, for example on a kernel with lockdep, can take
-     *     them as its {@link TreeInputs#firstTransitions}
+     * @return the transitions that reached the patch and did something new. A later search, for example on a kernel
+     *     with lockdep, can take them as its {@link TreeInputs#firstTransitions}
      */
     public List<State> check(@Nullable TreeInputs tree) {
         List<KernelInput> counterexamples = run.target().counterexampleFiles().stream()

@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     command that replays it
  * @param knownFailureFiles the files that list this kernel's known failures, used unless the user gives
  *     {@code --baseline}
- * @param counterexampleFiles the counterexamples that a check replays first
+ * @param counterexampleFiles the counterexamples that a check replays as part of its search
  * @param failFast whether the search ends at the first new failure that is confirmed
  */
 public record KernelTarget(

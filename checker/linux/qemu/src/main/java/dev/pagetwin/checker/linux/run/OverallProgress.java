@@ -37,7 +37,7 @@ public final class OverallProgress implements Progress {
     }
 
     /**
-     * Returns a new progress bar that starts again at 0, for a search that is run in addition to the main search. Its
+     * Returns a new progress bar that starts again at 0, for a separate part of a run, such as a further search. Its
      * activities are prefixed with {@code name}.
      */
     public static Progress restartedFor(RunContext context, String name) {

@@ -128,7 +128,8 @@ public record PageStateExplainer(KernelRun run) {
         if (baseRunner != null && baseVm != null) {
             return readOn(InspectedKernel.of(run.runner(), testedVm), InspectedKernel.of(baseRunner, baseVm), rerun);
         }
-        // Our QEMU plugin needs the layout of the kernel's structs to read pages, unless its monitoring is turned off.
+        // Our QEMU plugin needs the layout of the kernel's structs to read pages. If its monitoring is turned off, a
+        // layout would not help.
         boolean lacksLayout = testedVm.layout().equals(Layout.NONE) && testedVm.isMonitored();
         if (lacksLayout) {
             return findLayoutAndRead(testedVm, rerun);

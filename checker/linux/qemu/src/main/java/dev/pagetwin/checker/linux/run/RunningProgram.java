@@ -7,8 +7,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Shows the progress of a user's own test program while it runs on one kernel. The program runs several times. If its
- * first run takes longer than a second, the output of that run is shown too, line by line.
+ * Shows the progress of a user's own test program while it runs on one kernel. The program may run several times. If
+ * {@code showsOutput} is set and the first run takes longer than a second, the output of that run is shown too, line by
+ * line.
  */
 final class RunningProgram {
     /** The output of a run that is shorter than this is shown only in the report. */
@@ -29,13 +30,13 @@ final class RunningProgram {
         this.showsOutput = showsOutput;
     }
 
-    /** The output of the first run so far, one character for each byte. */
+    /** The output of the first run so far, one character for each byte. Empty unless {@code showsOutput} is set. */
     String output() {
         return output.toString();
     }
 
     /**
-     * Returns the watcher of one run. A program runs several times, with different start times that vary its timing.
+     * Returns the watcher of one run. A program may run several times, with start times that vary its timing.
      * {@code runIndex} numbers those runs from 0.
      */
     ProgramMonitor.Watcher watcherOfRun(int runIndex) {

@@ -26,8 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>at an interrupt;
- *   <li>with {@code --fail-fast}, at the first new bug;
- *   <li>with {@code --for}, when the time is up; or
+ *   <li>with {@code --fail-fast} or in {@code explore}, at the first bug that fails the run;
+ *   <li>with {@code --for}, when the time is up;
+ *   <li>when no test is left; or
  *   <li>when its budget is used up, and {@link SearchExtension} sees no reason to go on.
  * </ul>
  *
@@ -92,8 +93,8 @@ final class SearchDriver implements Scheduler.Listener {
     /**
      * Runs the search to its end, and reports its bugs even if QEMU fails.
      *
-     * @return the confirmed differences from the kernel without the patch; null if an interrupt or {@code --fail-fast}
-     *     has cut the search short
+     * @return the confirmed differences from the kernel without the patch; null if an interrupt or a new bug has cut
+     *     the search short
      */
     @Nullable
     Comparison runToEnd(Search search, SearchBudget budget) {

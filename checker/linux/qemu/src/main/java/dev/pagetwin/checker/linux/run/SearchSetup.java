@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What is needed to start a search for failures in a patched kernel: the kernels, the patch, and any saved results.
+ * What is needed to start a search for failures: the kernels, the patch if there is one, and any saved results.
  * {@link KernelSearch} creates it once, and calls {@link #open} for each of its searches.
  *
  * @param campaign describes the VMs and the patch. It is sent to a cluster's workers, and is the key of saved results

@@ -52,7 +52,8 @@ public final class Selftests {
      * Compiles the changed selftests. For each changed source file that will not run, adds a note to the summary.
      *
      * @param named the programs on the user's command line. They run anyway, so this method leaves them out
-     * @param build compiles a program in one version of the tree, with or without the series, and returns the binary
+     * @param build compiles a program in one version of the tree, with or without the series, and returns its archive
+     *     for the initramfs
      * @throws BadInput if a selftest does not compile, and the series is the cause
      */
     public static List<CompiledProgram> of(
@@ -96,7 +97,8 @@ public final class Selftests {
         } catch (BadInput error) {
             List<String> lines = error.lines();
             boolean lacksDependency = lines.stream().anyMatch(MISSING_DEPENDENCY.asPredicate());
-            // The series is to blame if it has added the test, or if the test compiled without the series.
+            // Unless a dependency is missing, the series is to blame if it has added the test, or if the test compiled
+            // without the series.
             boolean causedBySeries = !lacksDependency && (!inBase || compilesInBase(program));
             if (causedBySeries) {
                 throw error;

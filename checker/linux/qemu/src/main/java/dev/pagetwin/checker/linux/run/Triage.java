@@ -21,15 +21,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link SearchDriver} and {@link LitmusRun} use it as follows:
  *
  * <ol>
- *   <li>They pass failures to {@link #judgeFailures} as they find them. Each failure is saved to a temporary file at
- *       once. Then the <em>judge</em> ({@link KernelRun#judge}) repeats the failure, shrinks its program, and tries the
- *       program on the <em>base</em>, which is the kernel without the patch.
+ *   <li>They pass failures to {@link #judgeFailures} as they find them. Unless a cheap check settles a failure, it is
+ *       saved to a temporary file. Then the <em>judge</em> ({@link KernelRun#judge}) repeats the failure, shrinks its
+ *       program, and tries the program on the <em>base</em>, which is the kernel without the patch.
  *   <li>They call {@link #report}, which adds the bugs to the run's summary.
  * </ol>
  *
- * <p>A bug is <em>known</em> if the base has it too, or if it is on a list of known bugs. It is <em>new</em> if the
- * judge has confirmed that neither is the case. Any other bug is <em>unconfirmed</em>. A new bug fails the run, unless
- * the user's {@code --baseline} file accepts it.
+ * <p>A bug is <em>known</em> if the base has it too or, without a base, if it is on a list of known bugs. It is
+ * <em>new</em> if the judge has confirmed that it is not known. Any other bug is <em>unconfirmed</em>. A new bug fails
+ * the run, unless the user's {@code --baseline} file accepts it.
  */
 final class Triage {
 

@@ -57,7 +57,7 @@ public final class Corpus {
      * A transition that brought something new, such as kernel code that had not run before.
      *
      * @param rank how valuable the transition is, with 0 as the best: the position of its best {@link Novelty} in that
-     *     enum, which lists the most valuable first
+     *     enum, which lists the most valuable first, plus a penalty if it tests no call
      */
     public record NovelTransition(Transition transition, Distance distance, int rank) {}
 
@@ -161,7 +161,7 @@ public final class Corpus {
         return log.contains(from, move);
     }
 
-    /** The instructions that the calls of transitions have run. */
+    /** The instructions that the calls of transitions have run, leaving out failed transitions. */
     public BitSet codeRunByTransitions() {
         return noveltyTracker.codeRunByTransitions();
     }
@@ -199,7 +199,10 @@ public final class Corpus {
         return changesBehaviour;
     }
 
-    /** Whether a call has taken a new path through the patch in the last third of the budget spent so far. */
+    /**
+     * Whether a call without an injected failure has taken a new path through the patch in the last third of the budget
+     * spent so far.
+     */
     public boolean hasRecentlyFoundNewPath() {
         long stepsSinceNewPath = total.steps() - noveltyTracker.stepsAtLastNewPath();
         return 3 * stepsSinceNewPath < total.steps();

@@ -27,7 +27,7 @@ public enum Counter {
     IN_FLUSH("schedules that stop a CPU in a TLB flush"),
     /** The calls after which the plugin has read the kernel's state. */
     STATES("states read"),
-    /** The calls after which the state was not read, since a kernel thread was at work. */
+    /** The calls after which the state was not read, since the kernel was busy or the state too large. */
     BUSY_STATES("states not at rest");
 
     private final String label;

@@ -224,8 +224,8 @@ public final class DifferingStates {
     // What the differences have shown, as hints for planning further tests.
 
     /**
-     * Returns the states in which the kernels agreed until the last call, and then differed in a new way. That call is
-     * thus the cause of the difference. The list only grows.
+     * Returns the states that start a chain, and differ in a new way. Their last call is taken to be the cause of the
+     * difference. The list only grows.
      */
     public List<DifferingState> causes() {
         return causes;

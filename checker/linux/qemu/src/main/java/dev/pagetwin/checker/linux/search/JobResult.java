@@ -79,7 +79,8 @@ public record JobResult(
      * One call that the job has tested in a given state of memory.
      *
      * @param code the kernel code that the call ran
-     * @param key a digest by which equal states after the call are recognised; empty unless the pages were compared
+     * @param key a digest by which equal states after the call are recognised; empty unless the test asked for a full
+     *     comparison of the kernels
      */
     public record TestedTransition(Transition transition, Code code, String key) {}
 
@@ -102,7 +103,8 @@ public record JobResult(
      * One call of a random program.
      *
      * @param after the state after the call, which also lists the calls so far
-     * @param code the kernel code that this call ran, and that no earlier call of the program had run
+     * @param code the kernel code that this call ran, and that no earlier call of the program had run. If there is a
+     *     patch, only the code in changed functions
      */
     public record RandomCall(State after, Code code) {}
 

@@ -226,9 +226,9 @@ public final class MeteredKernel {
     }
 
     /**
-     * Measures how many instructions later than requested an interrupt arrives in a guest with these settings. The
-     * result is cached by the caller. So the measurement is not counted as work: otherwise a job's cost would depend on
-     * whether an earlier job had measured already.
+     * Measures how many instructions later than requested an interrupt arrives in a guest with these settings.
+     * {@link Worker} caches the result. So the measurement is not counted as work: otherwise a job's cost would depend
+     * on whether an earlier job had measured already.
      */
     public int measureInterruptLatency(Call setup) {
         return InterruptLatency.measure(runner, setup);

@@ -5,7 +5,10 @@ package dev.pagetwin.checker.linux.search;
  * this.
  */
 enum Novelty {
-    /** A new path through the patch, a new difference from the base, or new code in a changed function. */
+    /**
+     * A new path through the patch, a new difference from the base, or new code in a changed function. For a call that
+     * has nothing to do with the patch, any new code.
+     */
     NEW_PATH,
     /** A known path with a new type of call, or from a simpler state. */
     NEW_CALL,

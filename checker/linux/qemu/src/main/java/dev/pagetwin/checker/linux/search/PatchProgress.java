@@ -74,7 +74,8 @@ final class PatchProgress {
      * narrows in three stages:
      *
      * <ol>
-     *   <li>{@code ELSEWHERE} while some changed function has not run, since any call might lead there.
+     *   <li>{@code ELSEWHERE} while some changed function has not run, or no tested call has entered one, since any
+     *       call might lead there.
      *   <li>{@code IN_CHANGED_FUNCTION} while some changed instruction has never run, or has run only after an injected
      *       failure. That instruction may handle an error or a race. So each call that enters its function is worth
      *       repeating with an injected failure or a racing call.

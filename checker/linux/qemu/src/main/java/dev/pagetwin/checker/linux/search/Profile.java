@@ -9,7 +9,7 @@ import java.util.List;
  * The timing of a call that runs without a race. The sources of races and of SIGKILLs use it to choose when to
  * interrupt the call. All times are in instructions from the start of the call.
  *
- * @param points the moments at which it drops a lock or runs changed code
+ * @param points the moments at which it drops a lock or runs changed code; with two CPUs, see {@link Trace.Point}
  * @param length the duration of the call
  * @param footprint the call's accesses to shared kernel memory; empty unless the VM records them
  */

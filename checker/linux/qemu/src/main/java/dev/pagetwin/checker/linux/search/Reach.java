@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * @param path a hash of the sites; 0 if there is none
  * @param context a hash of the instructions of the changed functions that ran; 0 if none did
  * @param sites the sites of the patched kernel, followed by those of the base, which are negative
- * @param differs whether the base has another result or other page states
+ * @param differs whether a comparison of the pages has found another result or other page states on the base. A full
+ *     comparison leaves this false, and fills {@link Transition#differences}
  */
 public record Reach(int path, int context, List<Integer> sites, boolean differs) {
     public static final Reach NONE = new Reach(0, 0, List.of(), /* differs= */ false);

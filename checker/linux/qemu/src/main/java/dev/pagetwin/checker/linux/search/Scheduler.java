@@ -23,8 +23,8 @@ import java.util.Map;
  *       the budget, and the corpus gets its results only when the search has ended.
  * </ul>
  *
- * <p>Results are taken in the order of submission, and the number of jobs planned ahead depends only on the steps
- * spent. So the same jobs run on any engine, with any number of threads.
+ * <p>Results are taken in the order of submission, and the number of jobs planned ahead depends only on the steps spent
+ * and the budget. So the same jobs run on any engine, with any number of threads.
  */
 public final class Scheduler {
     /** How many jobs {@link #runAll} submits before it waits for a result. */

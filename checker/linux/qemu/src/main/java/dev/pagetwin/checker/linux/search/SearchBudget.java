@@ -24,12 +24,12 @@ public record SearchBudget(long steps, long extended) {
     /** The default for testing a whole kernel. */
     public static final SearchBudget FOR_KERNEL = of(100_000);
 
-    /** The steps after which a job starts no further test. */
+    /** The steps after which a typical job starts no further test. Some kinds of job get a multiple of this. */
     public static final int STEPS_PER_JOB = 80;
 
     /**
-     * This many jobs of each generator run on one CPU first. Two CPUs need another guest, and an easy bug should show
-     * before that guest has to boot.
+     * {@link #cpusForJob} gives one CPU to the job numbers up to this. Two CPUs need another guest, and an easy bug
+     * should show before that guest has to boot.
      */
     private static final int JOBS_BEFORE_TWO_CPUS = 12;
 
@@ -37,8 +37,8 @@ public record SearchBudget(long steps, long extended) {
     public static final int BEFORE_SLOW_PATHS = 10_000;
 
     /**
-     * With {@code --fail-fast}, a search of a patch uses only one thread, and so one guest of each kernel, for this
-     * many steps. Most failures show within them.
+     * With {@code --fail-fast}, the search that runs before the index is built ({@link #stepsBeforeIndex}) uses only
+     * one thread, and so one guest of each kernel, for this many steps. Most failures show within them.
      */
     public static final int SINGLE_THREADED_STEPS = 2_000;
 
@@ -61,7 +61,7 @@ public record SearchBudget(long steps, long extended) {
     private static final int MIN_JOBS_AHEAD = 4;
     private static final int MAX_JOBS_AHEAD = 1024;
 
-    /** After the first jobs of a generator, one job in this many runs on two CPUs. */
+    /** After the first jobs, {@link #cpusForJob} gives two CPUs to one job number in this many. */
     private static final int TWO_CPUS_EVERY = 4;
 
     /** Programs that cost fewer steps than this count as equally cheap. */

@@ -13,7 +13,8 @@ public interface Source {
     Job next();
 
     /**
-     * Takes the result of a job of this source, after the {@link Corpus} has. Results come in the order of the jobs.
+     * Takes the result of a job of this source. If the source {@link #steersSearch}, the {@link Corpus} has the result
+     * already. Results come in the order of the jobs.
      */
     default void learn(Job job, JobResult result) {}
 

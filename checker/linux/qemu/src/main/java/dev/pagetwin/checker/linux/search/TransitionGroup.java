@@ -9,10 +9,10 @@ import java.util.List;
  * CorpusQueue} gives the groups equal turns. A transition belongs to several groups.
  */
 sealed interface TransitionGroup {
-    /** The transitions in which the unpatched kernel behaves otherwise. */
+    /** The transitions in which the unpatched kernel behaves otherwise, according to {@link Reach#differs}. */
     record DiffersFromBase() implements TransitionGroup {}
 
-    /** The transitions at one distance from the patch, in which both kernels behave alike. */
+    /** The transitions at one distance from the patch, except those in {@link DiffersFromBase}. */
     record AtDistance(Distance distance) implements TransitionGroup {}
 
     /** The transitions that ran one piece of changed code, or took one side of a changed branch; see {@link Reach}. */

@@ -214,8 +214,8 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Runs a program from its start on the kernel under test, and counts the checks that were made in it. A direct call
-     * of {@code tested().runner()} would not count them.
+     * Runs a program from its start on the kernel under test, and counts the checks that were made in it. Using the
+     * {@link Runner} directly would not count them.
      */
     public Outcome runAndCountChecks(Program program) {
         Outcome outcome = tested.forgetPrefixAndGetRunner().run(program);

@@ -65,8 +65,8 @@ final class BaseHarmCheck {
     }
 
     /**
-     * Whether an entry of the log says that the other timings have all run on the base. The answer FAILS means that
-     * they have not, since the runs stop at the first timing with which the base fails.
+     * Whether an entry of the log says that the other timings have run on the base, as far as the budget allowed. The
+     * answer FAILS means that they have not, since the runs stop at the first timing with which the base fails.
      */
     private static boolean hasTriedAllTimings(Attempt attempt) {
         return attempt instanceof Attempt.OnBase onBase

@@ -106,7 +106,8 @@ final class BaseInquiry {
      * noticed it, such as the check of observed values or of page tables. If the base does fail:
      *
      * <ul>
-     *   <li>The patch is excused if the base crashes. It is also excused if the base's failure accounts for the patched
+     *   <li>The patch is blamed if the base does not support one of the calls.
+     *   <li>Otherwise the patch is excused if the base crashes, or if the base's failure accounts for the patched
      *       kernel's: it has the same source, comes no later, and is no milder.
      *   <li>Otherwise, if the sources differ, the kernels cannot be compared, and the failure is unconfirmed.
      *   <li>Otherwise the inquiry goes on.

@@ -23,14 +23,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * shortcuts first:
  *
  * <ol>
- *   <li>A suspected leak is dropped if it turns out to be a cache that is filling up.
+ *   <li>A suspected leak is dropped if the full leak check does not confirm it.
  *   <li>A failure is recorded as known if a cheap check shows that, for example because the unpatched kernel has it
  *       too.
- *   <li>A failure is only counted if enough failures with its title have been judged to be new.
+ *   <li>A failure is normally just counted if enough failures with its title have been judged to be new.
  * </ol>
  */
 public final class Bugs {
-    /** Once this many failures with one title have been judged to be new, further ones are only counted. */
+    /** Once this many failures with one title have been judged to be new, further ones are normally just counted. */
     private static final int ENOUGH_EXAMPLES = 1;
 
     /** The same limit for failures in which a process has observed a wrong value, such as "lost data". */
@@ -93,7 +93,8 @@ public final class Bugs {
     }
 
     /**
-     * Adds a failure as the search has found it, and returns its bug. Returns null if it was only a cache that filled.
+     * Adds a failure as the search has found it, and returns its bug. Returns null for a false alarm of the short leak
+     * check.
      */
     public @Nullable Bug add(Finding unshrunk) {
         if (judge.isFalseAlarmOfLeakCheck(unshrunk)) {

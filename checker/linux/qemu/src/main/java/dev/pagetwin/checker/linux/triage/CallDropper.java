@@ -122,7 +122,7 @@ final class CallDropper {
      */
     static void dropChunksOfSteps(Supplier<Program> latest, Predicate<Program> tryShorter) {
         for (int chunk = Math.max(1, latest.get().steps().size() / 2); chunk > 0; chunk /= 2) {
-            // Step 0 maps the memory that all other steps use, so it is never part of a larger chunk.
+            // Step 0 usually maps the memory that the other steps use, so it is never part of a larger chunk.
             int start = chunk == 1 ? 0 : 1;
             while (start < latest.get().steps().size()) {
                 List<Step> steps = new ArrayList<>(latest.get().steps());

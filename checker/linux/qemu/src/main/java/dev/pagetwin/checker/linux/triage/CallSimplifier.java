@@ -11,9 +11,10 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes the calls and settings of a failing test program simpler, for the {@link Shrinker}. No call is dropped. For
- * example, a racing call on eight pages may become an ordinary call on one page. The {@code try} methods of the
- * {@link ShrinkingCase} run an edited program, and adopt it as the current program if it still fails.
+ * Makes the calls and settings of a failing test program simpler, for the {@link Shrinker}. For example, a racing call
+ * on eight pages may become an ordinary call on one page. A call is dropped only if an edit leaves its behaviour
+ * undefined. The {@code try} methods of the {@link ShrinkingCase} run an edited program, and adopt it as the current
+ * program if it still fails.
  *
  * <p>A program is a list of calls, which are system calls and memory accesses. Its settings are the arguments of one
  * more {@link Call}, the <i>setup</i>. {@code call.with(arg, value)} returns a changed copy of a call, and has no
@@ -177,7 +178,8 @@ final class CallSimplifier {
     /**
      * Resets the settings, first all together and then one by one. If the failure needs other programs to run earlier
      * in the same boot, their settings are reset too. These few runs are made even when the budget for shrinking is
-     * spent, because one needless setting can make a short reproducer in C impossible.
+     * spent, because one needless setting can make a short reproducer in C impossible. They are skipped if {@link
+     * ShrinkingCase#shouldGiveUp} is true.
      */
     void resetSettings() {
         List<Arg> settings =

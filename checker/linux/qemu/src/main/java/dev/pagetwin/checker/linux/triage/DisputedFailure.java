@@ -16,9 +16,9 @@ import java.util.List;
  * @param kernel the features of the patched kernel
  * @param baseBugs the bugs that the base is already known to have
  * @param finding the failure, with the programs that cause it
- * @param trimmed the same finding, with the program cut off after the failing call
- * @param leakReadings how many times the run of a variant reads the kernel's counters to look for a leak; 0 if the
- *     failure shows without that
+ * @param trimmed the same finding, with the program cut off after the failing call, unless the kernel has crashed
+ * @param leakReadings how many times the run of a variant reads the kernel's counters to look for a leak; 0 for a crash
+ *     that shows without that. Ignored if the failure belongs to a call
  */
 record DisputedFailure(
         Runner patched,
@@ -53,7 +53,7 @@ record DisputedFailure(
 
     /**
      * Whether the failure could be a security bug, and resembles a known bug of the base. Its program might then work
-     * against released kernels. So the program is published only if exhaustive sweeps show that the base does not fail.
+     * against released kernels. So the program is published only if complete sweeps show that the base does not fail.
      */
     boolean resemblesSecurityBugOfBase() {
         return finding.failure().mayBeSecurityBug() && baseBugs.hasBugResembling(finding);

@@ -31,12 +31,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Run the same programs on the base. If the base fails in the same way, the failure is known.
  *   <li>Shrink the programs with the {@link Shrinker}, and try the base again.
  *   <li>Run variants of the programs on the base, for example with another timing ({@link BaseInquiry}). If none shows
- *       the bug, the failure is new.
+ *       the bug, the failure is normally new.
  *   <li>For a leak, rule out a <i>bounded cache</i>: a slab cache that grows throughout the full leak check, but
  *       stops growing later.
  * </ol>
  *
- * <p>If there is no base, the shrunk failure is only looked up in the <i>baseline</i>, a file that lists known bugs.
+ * <p>If there is no base, the runs on it are replaced by a lookup of the shrunk failure in the <i>baseline</i>, a file
+ * that lists known bugs.
  *
  * <p>Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
@@ -63,7 +64,8 @@ public final class Judge {
      * @param base the kernel without the patch, or null
      * @param changedCode the kernel's instructions that come from the patch; empty if they are not known
      * @param baseline the known bugs. If there is a base, a repeatable failure is not excused just because it is
-     *     listed here. The judge only looks harder for that failure on the base.
+     *     listed here. The judge looks harder for it on the base, and excuses it without that search only if its
+     *     programs run no changed line.
      */
     public Judge(
             Runner patched,

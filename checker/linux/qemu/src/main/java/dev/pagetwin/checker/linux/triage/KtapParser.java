@@ -103,7 +103,7 @@ final class KtapParser {
     /** Says what is wrong with the way a program has ended, beyond what its cases say; empty if nothing is. */
     private String abnormalEnding(long status) {
         if (status < 0) {
-            // The kernel has failed before the program could end.
+            // The program has not ended: the kernel has failed, or a limit has cut the run short.
             return "";
         }
         boolean wasKilledBySignal = (status & SIGNAL_MASK) != 0;

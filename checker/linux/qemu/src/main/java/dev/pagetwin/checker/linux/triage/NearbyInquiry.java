@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * that). But a harmless patch can make an old bug easier to reach, so that the base needs one call more, or another
  * order of calls. So this class runs the {@link NearbyPrograms}, which differ from the failing program by one edit.
  *
- * <p>If the base does not show the bug, the patch is to blame, and the judgement is {@link New}. A {@link
- * PublicationCheck} then says whether the failing program may be published.
+ * <p>If the base does not show the bug, the judgement is {@link New}, unless the base is known to have this crash and
+ * the runs may have missed it. A {@link PublicationCheck} says whether a new failure may be published.
  *
  * <p>A <i>sweep</i> runs a series of programs on the base, until one shows the bug or the sweep's budget is spent. A
  * program's <i>timing</i> is the delays of its races, and which of its allocations are made to fail (fail-nth).

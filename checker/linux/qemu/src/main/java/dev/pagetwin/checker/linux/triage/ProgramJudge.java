@@ -47,7 +47,8 @@ final class ProgramJudge {
 
     static ProgramJudgement judge(Kernel patchedKernel, @Nullable Kernel baseKernel) {
         Execution first = patchedKernel.run(/* start= */ 0, /* checksLeaks= */ true);
-        // The leak check comes after the program's end. If it has not run or nothing has failed, later runs skip it.
+        // The leak check comes after the program's end. Later runs skip it if the first has not ended, or has had no
+        // failure.
         boolean checksLeaks = first.hasEnded() && !first.failures().isEmpty();
         Runs patched = new Runs(patchedKernel, checksLeaks);
         patched.add(first);

@@ -24,8 +24,9 @@ public record ProgramJudgement(Execution onTested, @Nullable Execution onBase, L
     public static final int START_TIMES = 5;
 
     /**
-     * Runs the program on one kernel, at start time number {@code start}. If {@code checksLeaks} is set, a leak check
-     * follows, which repeats the program while watching the kernel's counters. See {@link ProgramMonitor#run}.
+     * Runs the program on one kernel, at start time number {@code start}. If {@code checksLeaks} is set and nothing has
+     * failed, a leak check follows, which repeats the program while watching the kernel's counters. See
+     * {@link ProgramMonitor#run}.
      */
     @FunctionalInterface
     public interface Kernel {
@@ -34,7 +35,7 @@ public record ProgramJudgement(Execution onTested, @Nullable Execution onBase, L
 
     /** Who is to blame for a problem. */
     public enum Blame {
-        /** The patch is to blame. */
+        /** The patch is to blame or, if there is no base, the tested kernel. */
         NEW,
         /** The base has the problem too, at some start time. */
         KNOWN,

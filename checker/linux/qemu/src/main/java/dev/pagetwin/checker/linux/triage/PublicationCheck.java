@@ -13,7 +13,8 @@ import dev.pagetwin.checker.linux.triage.Attempt.Question;
  *
  * @param disputed the failure of the patched kernel
  * @param sweeps the sweeps so far, none of which has shown that failure on the base
- * @param timingHarmsBase whether the program, run with another timing, has shown any possible security bug of the base
+ * @param timingHarmsBase whether the program, run with another timing, has shown a possible security bug of the base
+ *     other than a leak
  */
 record PublicationCheck(DisputedFailure disputed, BaseSweeps sweeps, boolean timingHarmsBase) {
     /** Whether the sweeps so far leave no reason to keep the failure private. */
@@ -31,7 +32,7 @@ record PublicationCheck(DisputedFailure disputed, BaseSweeps sweeps, boolean tim
     }
 
     private boolean timingSweepsWereExhaustive() {
-        // Some failures need earlier programs to run first. The sweeps vary only the failing program.
+        // Some failures need earlier programs to run first. Not every sweep varies those.
         boolean variedAllPrograms = disputed.trimmed().earlier().isEmpty();
         return disputed.deservesExhaustiveSweeps()
                 && variedAllPrograms

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds, confirms and shrinks a {@link Regression}: a test program does worse on a patched kernel than on the base, the
- * kernel without the patch. For example, a call now returns an error. Each test for a regression runs both kernels.
+ * kernel without the patch. For example, a call now returns an error. Seeing a regression takes both kernels.
  *
  * <p>The difference could be chance, since any patch shifts timing and page frames. So the program is run again in
  * <i>disturbed</i> variants, which start later and get other page frames. The regression is confirmed if the base never

@@ -37,7 +37,7 @@ final class SameBugCheck {
     private final Runner base;
     private final Runner patched;
 
-    /** The patched kernel's failure, with the original program cut off after the failing call. */
+    /** The patched kernel's failure and the original, cut off after the failing call unless the kernel crashed. */
     private final Finding finding;
 
     SameBugCheck(DisputedFailure disputed) {
@@ -83,7 +83,8 @@ final class SameBugCheck {
 
     /**
      * Whether the base needs the same steps to fail as the patched kernel. Suppose that the patched kernel loses tags
-     * only after a fork, and the base loses them with or without the fork. Then these are two bugs.
+     * only after a fork, and the base loses them with or without the fork. Then these are two bugs. If the title names
+     * a kernel function, most steps must agree, but not all.
      */
     private boolean baseNeedsSameSteps(Program nearby) {
         List<Step> steps = finding.program().steps();

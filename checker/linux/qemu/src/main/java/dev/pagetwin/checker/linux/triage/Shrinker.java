@@ -46,7 +46,7 @@ public final class Shrinker {
 
     /**
      * Shrinks with the caller's own test. {@code runCandidate} runs an edited finding, and returns it with the failure
-     * that the run has shown, or null if the run passes.
+     * that the run has shown, or null if the run does not have the same failure.
      */
     static Finding shrink(
             Runner runner,

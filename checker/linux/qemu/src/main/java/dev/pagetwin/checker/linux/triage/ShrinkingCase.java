@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The {@code try} methods take an edited case, called a candidate, and run it on the kernel. If the candidate has
  * the same failure, it is adopted as the current case and the method returns true. Once the budget is spent, candidates
- * are refused without a run.
+ * are refused without a run, except by {@link #tryProgramsIgnoringBudget}.
  */
 final class ShrinkingCase {
     /** A candidate with this many calls or more is not retried with other delays in its race. */

@@ -36,7 +36,7 @@ final class VariantInquiry {
     /** The failure of the patched kernel, with the programs that cause it. */
     private final Finding finding;
 
-    /** The same finding, with the program cut off after the failing call. */
+    /** The same finding, with the program cut off after the failing call, unless the kernel has crashed. */
     private final Finding trimmed;
 
     private boolean sawSecurityBugOfBase;
@@ -51,8 +51,8 @@ final class VariantInquiry {
 
     /** Varies the delays of the races, and which allocation is made to fail (the argument fail-nth). */
     Optional<Judgement> tryOtherTimings() {
-        // The budget is about the number of calls that the variants may make in all. A possible security bug can get a
-        // larger budget. The stream of variants ends when the budget is spent.
+        // The budget is about the number of calls that the variants may make in each of the two phases of Retiming. A
+        // possible security bug can get a larger budget. The stream of variants ends when the budget is spent.
         int budget = disputed.deservesExhaustiveSweeps() ? BaseSweeps.EXHAUSTIVE_BUDGET : Retiming.DEFAULT_BUDGET;
         Stream<Finding> variants = Retiming.variants(base, trimmed, budget);
         Finding retimed = sweeps.findFirst(Question.OTHER_TIMING, budget, variants, variant -> {
@@ -71,7 +71,7 @@ final class VariantInquiry {
         return Optional.of(new Known(finding, Rule.OTHER_TIMING));
     }
 
-    /** Whether {@link #tryOtherTimings} has seen a possible security bug of the base. */
+    /** Whether {@link #tryOtherTimings} has seen a possible security bug of the base, other than a leak. */
     boolean sawSecurityBugOfBase() {
         return sawSecurityBugOfBase;
     }
@@ -94,7 +94,7 @@ final class VariantInquiry {
                 .count();
     }
 
-    /** Starts the program later, and so with other page frames. */
+    /** Starts the program later, and with other page frames. */
     Optional<Judgement> tryOtherFrames() {
         if (disputed.isLeak()) {
             // The variants below run an extra program, which could make a cache grow. Variants get only a short leak

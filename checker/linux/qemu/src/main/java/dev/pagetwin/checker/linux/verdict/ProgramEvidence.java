@@ -10,8 +10,8 @@ import java.util.Set;
 
 /**
  * The kinds of {@link Evidence} from running a user's C program or a kernel selftest. The program runs on the patched
- * kernel and on its <i>base</i>, the kernel without the patch. To vary its timing, it is started several times, each
- * time with a different delay after the boot.
+ * kernel and on its <i>base</i>, the kernel without the patch. If a problem shows, it may be started several more
+ * times, each time with a different delay after the boot.
  *
  * <p>Each record is one observation, to which {@link VerdictTable} gives a verdict such as PASS or FAIL. In the report,
  * {@code test()} is the name of the result, and {@code message()} its one line of text.
@@ -19,10 +19,10 @@ import java.util.Set;
 public sealed interface ProgramEvidence extends Evidence {
     /**
      * Something has gone wrong while the program ran. There are two cases. If the kernel has failed, for example by
-     * crashing, {@code problem.failure()} describes how. If the program itself reports a failed test case,
-     * {@code problem.failure()} is null.
+     * crashing, {@code problem.failure()} describes how. If the program fails a test case, newly skips one or ends
+     * abnormally, {@code problem.failure()} is null.
      *
-     * @param runs the program's first run on each kernel: {@code run()} with the patch, and {@code onBase()} without
+     * @param runs the program's first run on each kernel: {@code onTested()} and {@code onBase()}
      * @param isSelftestOfBase whether the program is a selftest that already existed before the patch
      * @param knownSignatures the failures that the kernel is known to have, each as its signature (a short text that
      *     identifies it). Empty if there is a base, since the base then shows what is known
@@ -70,8 +70,8 @@ public sealed interface ProgramEvidence extends Evidence {
                 case UNSTEADY -> "; it depends on the start time";
                 case UNCOMPARED -> "; the program does not finish on the base";
             };
-            // A failure of the kernel may be a security bug. If so, publicText gives only its name, and addDetails
-            // withholds its explanation.
+            // A failure of the kernel may be a security bug. Unless the patch is known to cause it, publicText gives
+            // only its name, and addDetails withholds its explanation.
             return runs.publicText(problem) + doubt;
         }
 

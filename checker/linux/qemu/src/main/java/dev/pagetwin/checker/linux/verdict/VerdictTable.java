@@ -44,8 +44,8 @@ import java.util.stream.Stream;
 
 /**
  * Gives a verdict (PASS, FAIL, SKIP or INCONCLUSIVE) to each observation that was made while testing a kernel. An
- * observation is an {@link Evidence} record, such as {@code BootCrash}. No other class chooses a verdict. The whole run
- * gets the worst of these verdicts.
+ * observation is an {@link Evidence} record, such as {@code BootCrash}. Litmus tests also have a table of their own,
+ * {@code LitmusVerdicts}. The whole run gets the worst of these verdicts.
  *
  * <p>The rules form a table, in which the first matching row decides. A row has one of three forms:
  * <ul>
@@ -101,7 +101,7 @@ public final class VerdictTable {
                     .then(FAIL, "It repeats, and nothing excuses it."),
             when(TriagedFailure.class, "there is a base", TriagedFailure::hasBase)
                     .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
-            // There is no base, because a single kernel is tested and not a patch.
+            // There is no base. If a patch is tested but its base is broken, a FailureWithoutBase replaces this result.
             otherwise(TriagedFailure.class).then(FAIL, "The kernel has failed, even if only once."),
             // A litmus test is a short list of calls with expected outcomes. While it ran, one of the general checks
             // (the oracles) has found a bug, such as a crash. That fails the test even if its outcomes are as expected.
@@ -155,7 +155,7 @@ public final class VerdictTable {
             otherwise(SearchExtent.class).then(PASS, "The search found no new failure."),
             // Every test was skipped. Changed lines may still have run while the kernel booted.
             always(OnlySkips.class).then(INCONCLUSIVE, "Lines that ran at boot do not make a test."),
-            // The coverage gate requires that a percentage of the changed lines has run, as set by --fail-under.
+            // Among other things, the coverage gate requires that --fail-under percent of the changed lines have run.
             when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
                     .then(INCONCLUSIVE, "Code that did not run was not tested."),
             otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."));
@@ -183,16 +183,16 @@ public final class VerdictTable {
                             input -> input.replay().end() == ReplayEnd.COMPLETED)
                     .then(FAIL, "The file is no counterexample for this kernel."),
             otherwise(NothingToShrink.class).then(INCONCLUSIVE, "The file did not run to its end."),
-            // shrink has found a shorter program that still fails when it runs from its first call. The only remaining
-            // question is whether that program could be saved in a file.
+            // shrink has a program, shorter if possible, that fails when it runs from its first call. The only
+            // remaining question is whether that program could be saved in a file.
             when(ShrunkFile.class, "it was written", ShrunkFile::written)
                     .then(PASS, "It fails from the initial state."),
             otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."));
 
     /**
      * The user's C programs and the kernel's selftests. A problem is either a failure of the kernel, or a "complaint":
-     * a failed test case that the program itself reports. A program is started at several different times after the
-     * boot, to vary its timing.
+     * a test case that fails or is newly skipped, or an abnormal ending. To confirm a problem, the program is started
+     * at several different times after the boot.
      */
     private static final List<VerdictRow> USER_PROGRAM_ROWS = List.of(
             // The base excuses a problem that it has too, provided that the program has run to its end with the patch.

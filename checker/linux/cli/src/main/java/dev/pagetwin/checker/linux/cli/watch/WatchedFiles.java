@@ -77,7 +77,7 @@ final class WatchedFiles implements AutoCloseable {
      * its C source.
      *
      * @param test an argument of {@code run}. Despite its type, this may be a whole command line, such as
-     *     {@code "./stress --pages 4"}, of which only the program counts
+     *     {@code "./stress --pages 4"}, of which only the program and the C files after it count
      */
     private static List<Path> sourceFilesOf(Path test) {
         List<Path> files = new ArrayList<>();

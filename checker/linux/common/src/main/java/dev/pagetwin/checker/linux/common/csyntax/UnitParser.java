@@ -21,7 +21,8 @@ import java.util.Set;
  * }              CLOSE
  * </pre>
  *
- * <p>Nothing ends while a bracket is open, so an initialiser or a struct's body stays in one unit.
+ * <p>A unit does not end while a bracket is open, so an initialiser or a struct's body stays in one unit. But a closing
+ * brace at the left margin always ends a function.
  */
 final class UnitParser {
     private static final Set<String> CONTROL_KEYWORDS = Set.of("if", "for", "while", "switch");

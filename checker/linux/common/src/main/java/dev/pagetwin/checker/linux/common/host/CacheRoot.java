@@ -18,7 +18,7 @@ public final class CacheRoot {
         return standard(System.getenv(), userHome().toString()).toAbsolutePath().normalize();
     }
 
-    /** Java's own answer comes from the passwd file, and is {@code ?} for a uid that has no entry there. */
+    /** The home directory. Prefers HOME, since Java's {@code user.home} is {@code ?} for a uid with no passwd entry. */
     static Path userHome() {
         String home = System.getenv().getOrDefault("HOME", "");
         return Path.of(home.isEmpty() ? System.getProperty("user.home", "") : home);

@@ -45,7 +45,9 @@ final class AcceptableDifferences {
         return allowsAccess(difference, program, onBase, patched);
     }
 
-    /** Any other result is acceptable, except a short read of pagemap and most errors that the base did not return. */
+    /**
+     * A different result is acceptable, except a short read of pagemap and most errors where the base has succeeded.
+     */
     private static boolean allowsResult(CallDifference difference, Program program) {
         if (difference.isNewError()) {
             return acceptableErrors(program, difference.call()).contains(Errno.text(difference.onPatched()));

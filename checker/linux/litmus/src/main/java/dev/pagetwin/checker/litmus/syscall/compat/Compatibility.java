@@ -53,9 +53,10 @@ public final class Compatibility {
     /**
      * Returns the regression that the two runs of a program show, or null if they show none.
      *
-     * <p>Normally only the first difference counts. If that difference is acceptable, the two kernels are in different
-     * states afterwards, so later differences prove nothing. There is one exception: an access to a poisoned page gets
-     * SIGBUS or an error on the base, but reads the corrupt data on the patched kernel. That is always a regression.
+     * <p>Normally only the first difference counts, apart from page counts that are up to the kernel. If that
+     * difference is acceptable, the two kernels are in different states afterwards, so later differences prove nothing.
+     * There is one exception: an access to a poisoned page gets SIGBUS or an error on the base, but reads the corrupt
+     * data on the patched kernel. That is always a regression.
      *
      * @param base what each completed call has observed on the base: its result, and the data and tags that it has
      *     read. Whatever a call does not read is 0
@@ -69,8 +70,8 @@ public final class Compatibility {
     }
 
     /**
-     * Returns the first difference in the first {@code callCount} calls as a violation. Returns null if that
-     * difference is acceptable, or if the runs do not differ.
+     * Returns the first difference in the first {@code callCount} calls as a violation. Returns null if that difference
+     * is acceptable, or if there is none. Skips best-effort results and page counts that are up to the kernel.
      */
     private static @Nullable Violation judgeFirstDifference(
             Program program, List<Observation> base, List<Observation> patched, int callCount) {

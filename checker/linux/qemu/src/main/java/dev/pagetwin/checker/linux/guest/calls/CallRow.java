@@ -50,8 +50,8 @@ public record CallRow(
     /** Marks the calls that need special treatment when programs are generated, shrunk or compared. */
     public enum Flag {
         /**
-         * Every random program may draw the call. Without this flag, the call is turned off in a random share of the
-         * programs (swarm testing).
+         * Every random program in which the call has a weight may draw it. Without this flag, the call is turned off in
+         * a random share of the programs (swarm testing).
          */
         ALWAYS,
         /** At most one random program in eight may draw the call. */

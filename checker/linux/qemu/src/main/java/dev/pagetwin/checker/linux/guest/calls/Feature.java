@@ -50,7 +50,7 @@ public record Feature(String name, String probe, String counter, Predicate<CallI
 
     /**
      * Hibernation and {@link #GIGANTIC} pages need a guest with more RAM than usual. So they have no probe, and are
-     * detected from files that the kernel provides.
+     * inferred from the kernel's other properties.
      */
     public static final Feature HIBERNATION = of("hibernation", "", whenOneOf(Arg.RAM, "large"));
 

@@ -87,7 +87,7 @@ final class PromiseNames {
         return call.is(Arg.CHECKS, "sync") ? "sync" : "async";
     }
 
-    /** For a prctl() or ptrace() request that must fail. The argument {@code OF} says what is wrong with it. */
+    /** For a request that must fail, as to prctl() or ptrace(). The argument {@code OF} says what is wrong with it. */
     private static String ofRefusal(Call call) {
         return switch (call.valueText(Arg.OF)) {
             case "set-arguments", "get-arguments", "unknown-bit", "disabled-abi" -> "prctl-errors";

@@ -22,7 +22,7 @@ public final class Behaviour {
     /** The value of a missing observable. If a patch adds a counter that stays 0, the kernels thus do not differ. */
     private static final String ZERO = "0";
 
-    /** The value of each observable, in the order of observation. For a counter, this is its change, such as "+4". */
+    /** The value of each observable, in the order of observation. For a system counter, its change, such as "+4". */
     private final Map<Observable, String> values;
     /** The counters among {@link #values} once more, as numbers. They give the direction of a {@link Difference}. */
     private final Map<Observable, Long> amounts;

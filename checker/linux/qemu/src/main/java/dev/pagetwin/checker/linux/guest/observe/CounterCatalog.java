@@ -77,8 +77,8 @@ final class CounterCatalog {
     }
 
     /**
-     * Returns the counter of a slab cache. The path in it is only for the C programs that pagetwin generates to
-     * reproduce a leak. pagetwin itself reads all caches at once from slabinfo.
+     * Returns the counter of a slab cache. Only the C programs that pagetwin generates to reproduce a leak read the
+     * count from its path. pagetwin itself reads all caches at once from slabinfo.
      */
     static LeakCounter slab(String cache) {
         Term objects = new Term(/* factor= */ 1, SLABS + cache + "/objects", /* key= */ "");

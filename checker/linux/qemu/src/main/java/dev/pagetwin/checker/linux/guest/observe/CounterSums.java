@@ -188,8 +188,9 @@ final class CounterSums {
     }
 
     /**
-     * A number in a file of {@code /cgroup/others}. Each test program gets an extra cgroup below that directory, which
-     * is removed afterwards. The parent stays, and so counts what the removed cgroups have left behind.
+     * A number in a file of {@code /cgroup/others}. A program that calls {@code cgroup.move} gets a second cgroup below
+     * that directory, which is later removed. The parent stays, and so counts what the removed cgroups have left
+     * behind.
      */
     private static Term removedCgroups(String file, String key) {
         return new Term(1, "/cgroup/others/" + file, key);

@@ -25,7 +25,7 @@ final class CounterTypes {
         return LeakCounter.rising(quantity, TYPES_BY_QUANTITY.computeIfAbsent(quantity, CounterTypes::typeOf), term);
     }
 
-    /** Returns the type from the first matching rule. A counter without a rule may move in any way. */
+    /** Returns the type from the first matching rule. A counter without a rule only has to stay at 0 or above. */
     private static Type typeOf(String quantity) {
         for (TypeRule rule : TYPE_RULES) {
             if (rule.quantities().matcher(quantity).matches()) {

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Parses the files, such as smaps and vmstat, that the {@code observe} calls of one test program have read. Each line
- * becomes an {@link Observable} with a value. A counter's value is its change: if {@code pgfault} in vmstat was 100 at
- * the start and is now 104, then "pgfault in vmstat" has the value "+4".
+ * Parses the files, such as smaps and vmstat, that the {@code observe} calls of one test program have read. A line
+ * normally becomes an {@link Observable} with a value. For a counter of the system, that is its change: if
+ * {@code pgfault} in vmstat was 100 at the start and is now 104, then "pgfault in vmstat" has the value "+4".
  *
  * <p>The guest sends the files of a call as one text, with a section for each file: a form feed, a line with the file's
- * name, and then lines with a key and a value. Two sections are not real files:
+ * name, and then lines with a key and a value. Not every section is a real file. For example:
  *
  * <ul>
  *   <li>{@code range} has the address of the program's pages. It precedes {@code smaps}, and selects the VMAs there;

@@ -24,7 +24,8 @@ import java.util.Map;
  *     a frame, and {@code state.has("resident")} that mincore(2) finds the page in memory
  * @param descriptor the raw value of the page's PTE, or of its PMD mapping
  * @param frameOrSwapEntry as pagemap encodes it
- * @param order the order of the page's folio, unless the kernel {@link #lacksPagemap}
+ * @param order the order of the page's folio, unless the kernel {@link #lacksPagemap}. Only
+ *     {@code view=each} reports it
  */
 public record ObservedPage(Program program, PageState state, long descriptor, long frameOrSwapEntry, long order) {
     private static final int SWAP_TYPE_MASK = 0x1f;

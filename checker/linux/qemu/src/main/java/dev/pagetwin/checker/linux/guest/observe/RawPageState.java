@@ -6,7 +6,8 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
  * One {@code struct page_state}, as the guest sends it for each page that an {@code observe} call inspects.
  * {@link PageState} documents the components, and keeps what can be compared between runs.
  *
- * @param order of the page's folio; negative if the guest has no {@code /proc/kpageflags}
+ * @param order of the page's folio; negative if the guest has no {@code /proc/kpageflags}. Only
+ *     {@code view=each} sets it
  */
 record RawPageState(long pagemap, long flags, long mapcount, long resident, long node, long order) {
     /** The number of 64-bit words in the struct. */

@@ -17,10 +17,10 @@ import java.util.function.UnaryOperator;
  * @param vmstat the count of each of the {@link #EVENTS}
  */
 public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
-    /** The events of {@code /proc/vmstat} whose counts are shown to the user in the summary of a test run. */
+    /** The events of {@code /proc/vmstat} whose counts go into the statistics of a run. */
     public static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
 
-    /** Stands for the reading of a kernel that has crashed. */
+    /** Stands for a reading that was not taken, for example because the kernel has crashed. */
     public static final Usage NONE = new Usage(Map.of(), Map.of());
 
     /**

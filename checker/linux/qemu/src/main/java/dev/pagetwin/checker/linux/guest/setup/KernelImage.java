@@ -7,7 +7,7 @@ import java.nio.file.Path;
  *
  * @param name such as {@code 6.12}
  * @param release its {@code uname -r}
- * @param image the uncompressed arm64 {@code Image}
- * @param modules the directory {@code lib/modules/RELEASE}, with uncompressed {@code .ko} files
+ * @param image the arm64 {@code Image}. The user's own may be gzipped
+ * @param modules the directory below which the uncompressed {@code .ko} files are
  */
 public record KernelImage(String name, String release, Path image, Path modules) {}

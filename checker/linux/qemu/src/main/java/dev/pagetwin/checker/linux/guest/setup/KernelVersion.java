@@ -73,8 +73,8 @@ record KernelVersion(String version, String pageSizeSuffix) {
     record Offer(Suite suite, Apt.PackageVersion offered) {}
 
     /**
-     * Returns the newest package of this version. If the package list of a suite is past its Valid-Until date, the
-     * suite is skipped, and a line in the log says so.
+     * Returns the newest package of this version in the first suite that has one, or in all suites for {@code newest}.
+     * If the package list of a suite is past its Valid-Until date, the suite is skipped, and a line in the log says so.
      *
      * @param packages fetches the candidate packages of a suite, in all versions
      * @throws SetupException if no valid suite has such a package, or a list cannot be fetched

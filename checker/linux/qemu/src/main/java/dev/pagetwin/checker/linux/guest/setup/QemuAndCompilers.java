@@ -54,7 +54,7 @@ final class QemuAndCompilers {
         toolchain = null;
     }
 
-    /** From now on, uses only tools that pagetwin has fetched, and none from the environment variable PATH. */
+    /** From now on, takes QEMU, the cross compiler and bubblewrap only from the cache or a download, not from PATH. */
     void ignorePath() {
         finder.ignorePath();
     }

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A guest also needs two C programs of pagetwin, which are compiled here. The <em>executor</em> is the guest's init
  * process, and makes the system calls of a test. The <em>plugin</em> runs inside QEMU, and watches the kernel.
  *
- * <p>The public methods take the {@link SetupLock}, which keeps other runs of pagetwin out of the cache, and then ask
- * {@link QemuAndCompilers} or {@link StockPackages}.
+ * <p>The methods that fill the cache take the {@link SetupLock}, which keeps other runs of pagetwin out of the cache,
+ * and then ask {@link QemuAndCompilers} or {@link StockPackages}.
  */
 public final class Setup {
     /** The memory for each NUMA node of a guest. This much is enough for a stock kernel. */
@@ -147,8 +147,8 @@ public final class Setup {
     }
 
     /**
-     * Returns the configuration of a guest that boots an image, with {@code megabytes} of memory in each NUMA node. The
-     * image's module directory need not exist.
+     * Returns the configuration of a guest that boots an image, with {@code megabytes} of memory in each NUMA node, or
+     * more if the kernel has 16K pages. The image's module directory need not exist.
      *
      * @throws SetupException if QEMU, the plugin or the executor cannot be had
      */
@@ -181,7 +181,7 @@ public final class Setup {
 
     /**
      * Returns a new initramfs archive for running an ordinary executable in the guest. The caller adds the executable.
-     * The archive already holds {@link Protocol#COMMAND_DISK}, an ext4 image that serves as the working directory.
+     * If the host has mke2fs, the archive holds {@link Protocol#COMMAND_DISK}, an ext4 image for the working directory.
      *
      * @throws SetupException if mke2fs fails
      */

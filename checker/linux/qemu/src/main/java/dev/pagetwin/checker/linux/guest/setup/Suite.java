@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.Output;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A Debian suite and its security suite, as named in sources.list. */
+/** A Debian suite, as named in sources.list. Bookworm and trixie include their security suites. */
 enum Suite {
     /** This suite is used only for its signing keys. */
     BULLSEYE,

@@ -48,7 +48,7 @@ public final class BootParameters {
     private static final int DEVICE_MEGABYTES = 4;
 
     /**
-     * Free pages are poisoned only up to this size of a NUMA node. A larger guest has larger pages, and is too slow.
+     * Free pages are poisoned only up to this size of a NUMA node. A larger guest would be too slow.
      */
     private static final int MAX_POISONED_MEGABYTES = 288;
 

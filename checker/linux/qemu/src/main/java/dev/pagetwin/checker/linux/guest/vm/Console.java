@@ -7,7 +7,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Collects the kernel's console output, which arrives on QEMU's stderr, in a background thread. The guest ends the
+ * Collects the kernel's console output, which arrives on QEMU's stderr, in a background thread. The plugin ends the
  * output of each request with {@link Protocol#END_OF_CONSOLE}, and {@link #awaitOutputOfRequest} returns one such
  * piece.
  */

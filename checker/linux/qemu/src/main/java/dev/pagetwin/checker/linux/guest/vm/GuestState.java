@@ -9,10 +9,11 @@ import java.util.function.Function;
  * A small excerpt of a guest kernel's memory state, taken after a system call or memory access of a test. pagetwin's
  * QEMU plugin reads it from the kernel's data structures, in {@code state.c}.
  *
- * <p>The excerpt is about two virtual pages: the first and the last page of the range that the call has worked on.
+ * <p>The excerpt is about two virtual pages: the first and the last page of the range that the call has worked on, in
+ * every process. After a race, or in a user's own program, it covers up to four pages.
  *
- * @param frames the page frames that the two pages used before or after the call
- * @param slots the swap slots that the two pages used before or after the call
+ * @param frames the page frames that these pages used before or after the call
+ * @param slots the swap slots that these pages used before or after the call, and free slots with saved tags
  * @param mappings every page table entry that refers to one of these frames or slots
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {

@@ -5,7 +5,8 @@ import java.util.Map;
 /**
  * Actions that the QEMU plugin takes when the kernel enters certain functions, such as copying a log record or stopping
  * for gdb. The guest cannot notice them, whereas a higher log level or ftrace would change the timing of every race.
- * The coverage of a run with hooks lacks the first block of the hooked functions.
+ * The coverage of a run with hooks lacks the first block of the hooked functions. With {@link Kind#INTERRUPT}, no
+ * coverage is recorded until the call after {@code call} begins.
  *
  * @param points the action for each hooked function, by its first instruction (see {@link Trace#instructionNumber})
  * @param call the number of a call, from 1. {@link Kind#STOP} is active from the start of this call, and
@@ -20,11 +21,11 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable onWaitFo
         RESERVE,
         /** Adds the reserved record to {@link Trace#kernelLog}. */
         COMMIT,
-        /** Stops the guest, once. It must be one of {@link VmConfig#withGdb}. */
+        /** Stops the guest, once. Its configuration must come from {@link VmConfig#withGdb}. */
         STOP,
         /**
-         * The function handles an interrupt, and its argument has the saved registers. With such a hook, the only entry
-         * of the trace is the stack of {@link Hooks#call} at the moment when a racing call begins.
+         * The function handles an interrupt, and its argument has the saved registers. With such a hook, the plugin
+         * reports the stack of {@link Hooks#call} at the moment when a racing call begins.
          */
         INTERRUPT
     }

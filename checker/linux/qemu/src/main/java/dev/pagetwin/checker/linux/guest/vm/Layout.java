@@ -15,9 +15,10 @@ import java.util.stream.Stream;
 /**
  * Tells pagetwin's QEMU plugin where one kernel build keeps its data: addresses of variables, offsets of fields, and
  * constants. Each value has a name. For example, {@code TASK_MM} is the offset of {@code mm} in {@code task_struct}.
- * pagetwin gets the values by compiling {@code layout.c} against the kernel, and {@link #pluginOption} passes them on.
+ * pagetwin gets the values by compiling {@code layout.c} against the kernel, or else from the kernel's BTF and symbols.
+ * {@link #pluginOption} passes them on.
  *
- * <p>The plugin needs the values for two things: to read the state of pages and swap slots ({@link GuestState}), and to
+ * <p>The plugin needs the values mainly to read the state of pages and swap slots ({@link GuestState}), and to
  * record a <em>footprint</em>, the list of a system call's accesses to kernel memory ({@link Footprint}). If a value is
  * missing, the plugin skips the data that depends on it. To learn what a name stands for, see {@code layout.c}.
  */

@@ -6,9 +6,9 @@ import java.util.regex.Pattern;
 
 /**
  * The memory options that a kernel's config turns on by default: init_on_alloc, CMA, MGLRU and KASAN with hardware
- * tags. pagetwin normally boots its QEMU guests with these options off. But if the config of a kernel that pagetwin has
- * built asks for them, {@link #parameters} keeps them on. After the boot, {@link #describeActiveOptions} tells which
- * options the kernel really uses.
+ * tags. pagetwin normally boots its QEMU guests with the first three off. But if the config of a kernel that pagetwin
+ * has built asks for them, {@link #parameters} keeps them on. After the boot, {@link #describeActiveOptions} tells
+ * which options the kernel really uses.
  *
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */

@@ -15,9 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * What a kernel in QEMU has done to user page tables and TLBs while it ran a test program. A caller can {@link #check}
  * the events against the specification's rules, and then ask for the {@link #origin} of an event that breaks a rule.
  *
- * <p>pagetwin's QEMU plugin reports each store to a page table, each TLB invalidation, each barrier and a few other
- * events. This class keeps the decoded events. It also keeps the plugin's raw messages, so that it can decode the
- * kernel stack of an event on demand.
+ * <p>pagetwin's QEMU plugin reports changes to page tables, TLB invalidations, barriers and a few other events. This
+ * class keeps the decoded events. It also keeps the plugin's raw messages, so that it can decode the kernel stack of an
+ * event on demand.
  */
 public final class MmuTrace {
     /**
@@ -34,7 +34,7 @@ public final class MmuTrace {
      * @param call the number of the test program's call (a system call or a memory access) that was the next to return
      *     after the event; 0 if no call returned
      * @param stack the kernel stack: the address of the instruction, the link register, and the return addresses.
-     *     Empty for a barrier, and for a return to user space
+     *     Empty for some events, such as a barrier, an unlock or a return to user space
      * @param pageSize in bytes
      * @param bbmLevel the level of FEAT_BBM that the CPU reports, which says how far it relaxes break-before-make
      */

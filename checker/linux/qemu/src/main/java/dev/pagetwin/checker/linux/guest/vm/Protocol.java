@@ -16,7 +16,7 @@ import java.nio.ByteOrder;
  *
  * <p>A <em>test program</em> is a list of calls, which are system calls or memory accesses. Call 0 is the setup, which
  * configures the guest. To run one, Java sends {@link Request#RUN}. For each call it gets a {@link Message#RESULT}, and
- * further reports such as {@link Message#COVERAGE}. The answer ends with {@link Message#READY}.
+ * further reports such as {@link Message#COVERAGE}. The answer normally ends with {@link Message#READY}.
  *
  * <p>Instead of a test program, the guest can run a <em>command</em>: an ordinary executable that the user supplies.
  *
@@ -114,8 +114,8 @@ public final class Protocol {
         /** Operations on page tables and TLBs; see {@link MmuEventDecoder}. */
         EVENTS,
         /**
-         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the plugin could
-         * not read them, because the kernel was still changing user memory.
+         * The kernel's frames, swap slots and mappings after a step: a {@link GuestState}. Empty if the kernel was
+         * still changing user memory, or if there was too much to report.
          */
         STATE,
         /**
@@ -125,7 +125,7 @@ public final class Protocol {
         WORK,
         /** One of the processes that run the test program has ended early. Carries its wait status. */
         DIED,
-        /** The kernel makes no progress. Carries its stack. */
+        /** The kernel makes no progress. Carries its stack if it spins, and nothing if a call sleeps forever. */
         STALL,
         /** The machine has reset itself, as it does after a panic. */
         RESET,
@@ -151,10 +151,10 @@ public final class Protocol {
     /** The call number that means "no call". A request gives it as the place to pause if there is to be no pause. */
     static final int NO_CALL = -1;
 
-    /** A call that runs for this many instructions has stalled. */
+    /** A call that runs for this many instructions has stalled. Hibernation may take several times as long. */
     public static final int STALL_INSTRUCTIONS = 250_000_000;
 
-    /** An {@code observe} call reports the state of this many pages of its range: the first, a middle, the last. */
+    /** By default, {@code observe} reports on this many pages of its range: the first, a middle, the last. */
     public static final int SAMPLES = 3;
 
     /** The exit code of a guest process that gives up because the executor's own work has failed. */
@@ -177,7 +177,7 @@ public final class Protocol {
      */
     public static final int STALE_DATA = 99;
 
-    /** After the boot, all MTE tags of a free page have this value, for the same purpose as {@link #STALE_DATA}. */
+    /** Like {@link #STALE_DATA}, for the MTE tags of free pages. If QEMU cannot take snapshots, only 8 MB get it. */
     public static final int STALE_TAG = 9;
 
     /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */

@@ -138,13 +138,14 @@ public final class Trace {
 
     /**
      * The kernel's state after each call since the last pause, by call number. Calls that race with each other share
-     * one state, which is stored under the number of the first of them.
+     * one state, which is stored under the number of the first of them. A VM with two CPUs, with footprints or without
+     * a {@link Layout} reports no states.
      */
     public SortedMap<Integer, GuestState> states() {
         return contents.states;
     }
 
-    /** How many {@link #states()} the plugin had to skip, because the kernel was still changing user memory. */
+    /** How many {@link #states()} the plugin had to skip, because the kernel was busy or the state too large. */
     public int skippedStateCount() {
         return contents.skippedStates;
     }
@@ -217,7 +218,7 @@ public final class Trace {
         return String.join("", contents.texts.values());
     }
 
-    /** The return addresses on the kernel's stack after a stall; otherwise empty. */
+    /** The return addresses on the kernel's stack after a stall in which it spins; otherwise empty. */
     public long[] stalledStack() {
         return contents.stalledStack.clone();
     }
@@ -285,10 +286,11 @@ public final class Trace {
 
     /**
      * A moment during a call at which it is worth starting a second call, the <em>racing call</em>, to test a race.
-     * There are two kinds of such moments: the kernel drops a lock, or it runs code of the patch under test.
+     * At such a moment the kernel drops a lock, or runs code of the patch under test. With two CPUs, an atomic exchange
+     * or a TLB invalidation counts too.
      *
      * @param delay how many instructions after the start of the call the moment comes
-     * @param instruction the {@link Trace#instructionNumber} of the patch's code, or 0 if a lock was dropped
+     * @param instruction the {@link Trace#instructionNumber} of the patch's code, or 0 for any other moment
      * @param context tells how the kernel got here: a hash of the innermost frames of its stack
      */
     public record Point(int delay, int instruction, int context) {

@@ -88,7 +88,7 @@ final class TraceContents {
     /** The number of instructions that the guest has run. */
     long instructions;
 
-    /** How often the plugin could not read one of the {@link #states}, because the kernel was busy. */
+    /** How often the plugin skipped one of the {@link #states}, because the kernel was busy or the state too large. */
     int skippedStates;
 
     /** Whether the plugin has installed its fast paths, which speed up QEMU. */
@@ -208,7 +208,7 @@ final class TraceContents {
     }
 
     private void addState(int call, ByteBuffer payload) {
-        // An empty payload means that the kernel was busy, so the plugin has not read its state.
+        // An empty payload means that the kernel was busy, or that its state was too large to report.
         if (payload.hasRemaining()) {
             states.put(call, GuestState.decode(payload));
         } else {

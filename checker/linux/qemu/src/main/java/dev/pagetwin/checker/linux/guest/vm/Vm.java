@@ -70,7 +70,7 @@ public interface Vm extends AutoCloseable {
 
         /**
          * Returns an image of the same kernel whose VMs report the kernel's frames, swap slots and mappings (a
-         * {@link GuestState}) after each call.
+         * {@link GuestState}) after each call. A VM with two CPUs reports none.
          *
          * @param fallbackLayout supplies the {@link Layout} for a kernel that came without one, such as a
          *     distribution's kernel. It is not called for other kernels

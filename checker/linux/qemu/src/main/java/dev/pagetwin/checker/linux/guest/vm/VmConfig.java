@@ -69,7 +69,7 @@ public record VmConfig(
 
     /**
      * Indexed by the value of {@link Arg#RAM}: the usual size, room for a hibernation image on a RAM disk, and room for
-     * hugetlb pages.
+     * gigantic hugetlb pages.
      */
     private static final List<RamSize> RAM_SIZES = List.of(
             new RamSize(0, ""),
@@ -235,7 +235,7 @@ public record VmConfig(
         return refused;
     }
 
-    /** Whether the plugin reports what the kernel does to page tables and TLBs, and its state after each call. */
+    /** Whether the plugin reports what the kernel does to page tables and TLBs. See also {@link #reportsStatePart}. */
     public boolean isMonitored() {
         return !List.of(parameters.split(" ")).contains(NO_MONITORS);
     }

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The programs that run a guest on this machine.
  *
- * @param sandbox one in which QEMU runs; the plugin and the guest's files are added to it
+ * @param sandbox the sandbox in which QEMU runs; the plugin and the guest's files are added to it
  * @param options further arguments of QEMU, which the guest cannot notice
  */
 public record VmHost(

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Takes from a trace what each call of a test program has observed, in a form that two kernels must agree on. */
+/** Takes from a trace what each call of a test program has observed, in a form for comparing two kernels. */
 public final class ComparableObservations {
     private ComparableObservations() {}
 

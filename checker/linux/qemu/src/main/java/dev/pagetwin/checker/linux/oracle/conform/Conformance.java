@@ -76,7 +76,7 @@ public final class Conformance {
 
     /**
      * Compares the calls of a workload's start, and returns the state after them. Returns null if a call cannot be
-     * compared, or if Linux and the model differ after it.
+     * compared, or if Linux and the model differ after it in more than the contiguous bit and the dirty bits.
      */
     private @Nullable AgreedState runStart(WorkloadModel model) {
         KernelWorkload workload = model.workload();

@@ -101,8 +101,8 @@ public final class GuestPages {
     }
 
     /**
-     * The whole state of a page, from all three sources. Returns null if the plugin has read no page that agrees with
-     * procfs.
+     * The state of a page from all three sources, without the contiguous bit and the dirty bits. Returns null if the
+     * plugin has read no page that agrees with procfs.
      *
      * @param descriptor the page's last-level descriptor
      * @param pageSize in bytes

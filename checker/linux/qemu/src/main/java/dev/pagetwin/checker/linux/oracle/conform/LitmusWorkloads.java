@@ -23,7 +23,8 @@ import java.util.function.Predicate;
  * litmus test is a short program of system calls, with several cases. A workload is a fixed list of calls, its
  * <i>start</i>, plus the calls to try after it.
  *
- * <p>Each case of a test becomes the start of one workload. After the start, every possible single call is tried.
+ * <p>A case of a test becomes the start of one workload; {@link #of} says which cases are left out. The calls to try
+ * after the start are all single calls that can follow it.
  *
  * <p>In a litmus test, the line {@code any} is a wildcard for a call. The parser expands {@code mmap; any} to one case
  * with {@code mmap} alone, and one case for each call that can follow {@code mmap}.

@@ -25,7 +25,8 @@ public final class StockLayout {
     /**
      * Reads the types and symbols of a running kernel.
      *
-     * @throws Unsupported if the types and symbols do not suffice to read pages, swap slots and saved tags
+     * @throws Unsupported if the page size is not 4K, or the types and symbols do not suffice to read pages, swap slots
+     *     and saved tags
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */

@@ -1,2 +1,2 @@
-/** Checks the model against a real kernel, page state by page state. No verdict on a patch depends on this. */
+/** Checks the model against a real kernel, page state by page state. No verdict on a patch depends on that check. */
 package dev.pagetwin.checker.linux.oracle.conform;

@@ -119,8 +119,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Runs the programs with the full leak check. Returns the failure as this kernel shows it, at whatever call and
-     * however mildly, or null if it does not show. {@link #failsAlikeOn(Runner)} is stricter.
+     * Runs the programs, with the full leak check if the failure names no call. Returns the failure as this kernel
+     * shows it, at whatever call and however mildly, or null if it does not show. {@link #failsAlikeOn(Runner)} is
+     * stricter.
      */
     public @Nullable Finding reproduceOn(Runner runner) {
         return findIn(runOn(runner, Runner.LEAK_READINGS));

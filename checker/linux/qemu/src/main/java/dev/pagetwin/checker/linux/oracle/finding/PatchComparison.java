@@ -16,9 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record PatchComparison(Runner tested, Runner base) {
     /**
-     * Runs programs on both kernels, and returns the first regression: a call that the patched kernel handles worse
-     * than the base. Returns null if there is none. The calls after the regression are dropped, since they may show a
-     * bug of the base.
+     * Runs programs on both kernels, and returns the first {@link Regression}, such as a call that the patched kernel
+     * handles worse than the base. Returns null if there is none. The calls after the regression are dropped, since
+     * they may show a bug of the base.
      */
     public @Nullable Finding findRegression(List<Program> earlier, Program program) {
         Outcome patched = tested.run(earlier, program, /* profile= */ false);

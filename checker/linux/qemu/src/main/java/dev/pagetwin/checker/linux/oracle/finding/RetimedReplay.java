@@ -20,8 +20,8 @@ import java.util.List;
  */
 public record RetimedReplay(Outcome outcomeAsRecorded, List<Finding> failures, int variantsTried) {
     /**
-     * Replays a finding. Runs its programs with every check, including the leak check, and then tries variants until
-     * one shows the recorded failure. Any other failure on the way is returned too.
+     * Replays a finding. Runs its programs with every check, including the leak check, and then, unless the kernel has
+     * crashed, tries variants until one shows the recorded failure. Any other failure on the way is returned too.
      */
     public static RetimedReplay of(Runner runner, Finding finding) {
         return of(runner, finding, Code.NONE);

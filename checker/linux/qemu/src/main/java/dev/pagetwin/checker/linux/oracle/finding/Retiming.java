@@ -76,8 +76,8 @@ public final class Retiming {
 
     /**
      * Returns the variants of a finding, in two phases. The first phase changes one call at a time, from the last call
-     * backwards. The second phase changes all calls by the same amount, such as every delay by 200 instructions. Each
-     * phase has {@code budget} to spend on this runner.
+     * backwards. The second phase changes all calls of the last program by the same amount, such as every delay by 200
+     * instructions. The first phase may spend {@code budget} on this runner, and both together twice that.
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long firstPhaseLimit = runner.cost() + budget;

@@ -28,8 +28,8 @@ public record RaceSourceLines(Runner runner, @Nullable SourceLookup sourceLookup
     private static final int MAX_ACCESSES_SEARCHED = 400;
 
     /**
-     * For the racing call at {@code index}, returns the source lines of two accesses to shared memory: the last before
-     * the preemption, and the first after it. An unknown line is the empty string.
+     * For the racing call at {@code index}, returns the source lines of two accesses to shared memory by mm or file
+     * system code: the last before the preemption, and the first after it. An unknown line is the empty string.
      */
     public PreemptionSite aroundPreemption(Program program, int index) {
         SourceLookup sourceLines = sourceLookup;

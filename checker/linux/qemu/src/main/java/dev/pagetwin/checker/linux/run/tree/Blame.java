@@ -30,7 +30,7 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Adds to each new failure what the author of a patch series needs to know: the changed line to look at, the first
+ * Adds to new failures what the author of a patch series needs to know: the changed line to look at, the first
  * failing patch, and a report with a C reproducer that can be mailed. One instance handles one {@link Session}, which
  * is one round of testing the patched kernel against the base (the kernel without the series).
  *
@@ -69,7 +69,7 @@ final class Blame {
 
     /**
      * Returns all results of the session, with the failures explained. The list starts with a result for each kernel
-     * feature, such as zswap, that only one of the two kernels supports.
+     * feature, such as zswap, that only one of the two kernels supports, unless the series has rightly added it.
      *
      * @param run null if the patched kernel has not booted
      */
@@ -84,7 +84,7 @@ final class Blame {
         return results;
     }
 
-    /** Returns a result for each feature that only one kernel has. A feature that the series adds gets just a note. */
+    /** Returns a result for each feature that only one kernel has. A rightly added feature gets just a note. */
     private List<TestResult> explainFeatureDifferences(Capabilities patched) {
         List<TestResult> results = new ArrayList<>();
         for (TestResult difference : new FeatureComparison(pair).differences(patched)) {

@@ -9,7 +9,7 @@ import java.util.Set;
  * Divides the user's budget among the searches for failures that {@code linux check} runs on a patch series. A budget
  * is counted in steps, where one step is the work of an average system call.
  *
- * <p>The first search always runs. Further searches may follow, to cover the lines that the series deletes
+ * <p>The first search is always planned. Further searches may follow, to cover the lines that the series deletes
  * ({@link CoverageStage}), and to test kernels with lockdep ({@link LockdepStage}).
  *
  * <p>By default, each further search gets a budget of its own. With {@code --steps}, all planned searches share the

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * patched kernel. Its methods map changed lines to instructions, and stack traces to source lines.
  *
  * @param target the user's options, and the compilers and other tools
- * @param builder builds the kernels with only some of the patches, for bisection
+ * @param builder has built these kernels, and can compile debug information for gdb
  * @param base null if there is no patch, or the base does not build
  * @param sourceLookup finds the source files and lines for stack traces of the patched kernel
  * @param coverages caches the results of {@link #coverage}, since reading a kernel's debug information takes seconds

@@ -31,7 +31,8 @@ import java.util.function.UnaryOperator;
  * <ul>
  *   <li>With a patch series, a {@link KernelPair} tests the patched kernel against its base, the kernel without the
  *       series. The report says which changed lines have run, and which patch causes each failure. The command
- *       {@code check} has further stages, which are in {@link SeriesCheck}.
+ *       {@code check} has further stages, which are in {@link SeriesCheck}. {@code shrink} only shrinks a failure and
+ *       tries it on the base.
  *   <li>Without patches there is no base, and the command runs on the one kernel.
  * </ul>
  */

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link SeriesUnderTest} does the builds, and {@link LinuxRun} the tests.
  *
  * @param setup provides QEMU and the compilers
- * @param counterexampleFiles the saved failing programs that {@code linux check} replays first
+ * @param counterexampleFiles the saved failing programs that {@code linux check} replays as part of its search
  * @param model tests some changed C files without a kernel build, by running them in pagetwin's Java model of Linux
  */
 public record LinuxTarget(

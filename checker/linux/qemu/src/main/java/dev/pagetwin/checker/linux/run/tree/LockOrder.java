@@ -77,8 +77,8 @@ final class LockOrder {
     }
 
     /**
-     * Returns the feature probes, and a program for each call that reaches the patch. Such a program ends by swapping
-     * the pages out and reading them back, since the swapping may be what runs the changed code.
+     * Returns the feature probes, and programs for the first calls that reach the patch. Such a program ends by
+     * swapping the pages out and reading them back, since the swapping may be what runs the changed code.
      */
     private List<Program> programs(List<State> callsReachingPatch) {
         List<Program> programs = new ArrayList<>(FeatureProbe.programs(run.features()));

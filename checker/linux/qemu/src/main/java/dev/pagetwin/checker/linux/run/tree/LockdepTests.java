@@ -12,7 +12,7 @@ import java.util.List;
  * <ol>
  *   <li>the user's tests;
  *   <li>{@link LockOrder}, which runs many programs in one boot to find lock inversions between them;
- *   <li>a short search for failures, which starts from the system calls that are known to reach the patch.
+ *   <li>unless a new bug has shown, a short search that starts from the system calls known to reach the patch.
  * </ol>
  *
  * @param earlier the results of the testing without lockdep

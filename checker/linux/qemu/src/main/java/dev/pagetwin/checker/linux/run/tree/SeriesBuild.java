@@ -34,8 +34,8 @@ record SeriesBuild(LinuxTarget target, Series series, KernelBuilder builder, Ker
     /**
      * Builds both kernels, or only one if the series has no patches.
      *
-     * @throws BadInput if the base builds, and the patched kernel does not
-     * @throws Unsupported if neither kernel builds
+     * @throws BadInput if the patched kernel does not build, except as below
+     * @throws Unsupported if the compiler rejects both kernels, or a build is stopped or fails because of the host
      */
     BuiltSeries build(RunContext context) {
         OverallProgress.beginStage(context, FIRST_BUILD_PROGRESS);

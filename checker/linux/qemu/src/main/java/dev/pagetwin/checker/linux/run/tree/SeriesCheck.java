@@ -46,8 +46,8 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
             return false;
         }
         if (isNoChangedCodeBuilt) {
-            // No changed line can run. If --fail-under demands some coverage, the verdict is INCONCLUSIVE whatever a
-            // search finds. So search only if the coverage passes as it is.
+            // No changed line can run. If --fail-under demands some coverage, the series cannot pass, whatever a search
+            // finds. So search only if the coverage passes as it is.
             return VerdictTable.passes(new LineCoverage(session.request().coverageGate(), lines));
         }
         return true;
@@ -99,7 +99,10 @@ record SeriesCheck(Session session, PatchCoverage coverage, List<TestResult> mod
         return new Budgets(session.context().budget(), planned);
     }
 
-    /** Runs the user's tests and the first search. If the kernel has lockdep, the lock order is checked too. */
+    /**
+     * Runs the user's tests and the first search. If they find no new bug and the kernel has lockdep, checks the lock
+     * order too.
+     */
     private void runFirstSearch(KernelPair pair, KernelRun run, UserTests tests, Budgets budgets) {
         if (session.request().failFast() && hasFailingFeatureDifference(pair, run)) {
             session.summary().note(Topic.SKIPPED, "the search, because of --fail-fast");

@@ -39,7 +39,7 @@ record SeriesReporter(Session session) {
         List<TestResult> withCoverage = CoverageNotes.addCoverage(
                 summary, results, coverage, session.request().coverageGate(), context.stop());
         KernelReport decided = summary.report(withCoverage, context, passMessage);
-        // Prints the verdict, and then finds the patch that causes each failure.
+        // Finds the patch that causes each failure. If that needs a kernel build, the verdict is printed first.
         return session.attribution().bisectAndExplain(decided);
     }
 

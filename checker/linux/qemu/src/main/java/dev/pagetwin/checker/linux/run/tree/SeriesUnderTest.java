@@ -67,8 +67,8 @@ final class SeriesUnderTest implements OpenKernel {
     }
 
     /**
-     * Prepares the kernels and the tests, and passes them to a command. Bad input is reported before anything boots.
-     * This serves every command but {@link #check}, which has more to do before the build.
+     * Prepares the kernels and the tests, and passes them to a command. Build errors are reported before anything
+     * boots. This serves every command but {@link #check}, which has more to do before the build.
      */
     RunResult prepareAndRun(
             UserTests userTests, RunContext plainContext, BiFunction<LinuxRun, UserTests, RunResult> command) {

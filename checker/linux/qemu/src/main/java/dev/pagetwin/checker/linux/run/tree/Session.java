@@ -73,7 +73,7 @@ record Session(
     }
 
     /**
-     * Boots a kernel, detects its features, and runs a command on it. Returns null if it does not boot.
+     * Boots a kernel, detects its features, and runs a command on it. Returns null if the boot or the detection fails.
      *
      * @param base the kernel without the series, to compare failures with; or null
      */

@@ -12,16 +12,16 @@ import java.util.Map;
 
 /**
  * Selects a few cheap tests that together exercise one kernel function. The {@link IndexBuilder} stores them, so that a
- * later patch to the function can be tested at once. A test is either a saved counterexample or a {@link Transition}:
  * later patch to the function can be tested at once. A test is either a saved counterexample or an
- * {@link IndexCandidate}: one system call, made in one state of memory.
+ * {@link IndexCandidate}, made from a {@link Transition}: one system call, made in one state of memory.
  *
- * <p>The instructions that a test ran within the function are its <em>path</em>. For each path, this class keeps:
+ * <p>The instructions that a test ran within the function are its <em>path</em>. For each path, within the limit of
+ * {@link #MAX_PATHS}, this class keeps:
  *
  * <ul>
  *   <li>The cheapest candidate that took it.
  *   <li>Each candidate that brings a new <em>feature</em> to the path: a type of call, or a property of the memory. For
- *       example, if mprotect has taken the path only on small pages, then mprotect with {@code folio=pmd} is kept too,
+ *       example, if the path has been taken only on small pages, then a call with {@code folio=pmd} is kept too,
  *       since a bug may show only there. This is done only for a path that was the first to run some instruction.
  *   <li>The first saved counterexample that took it.
  * </ul>

@@ -16,11 +16,11 @@ import java.util.stream.IntStream;
  * search for calls that reach them. A test is a generated program or a saved counterexample. {@link IndexBuilder} makes
  * the index.
  *
- * <p>An index depends only on the base and on how much work went into it, so it is cached. Its programs may point to
- * bugs of released kernels, so it must not be published.
+ * <p>An index depends only on the base, the saved counterexamples and its budget, so it is cached. Its programs may
+ * point to bugs of released kernels, so it must not be published.
  *
  * @param programs the generated programs, each as the text of a {@link State}, such as {@code folio=pmd; fork}. The
- *     last call is the one that enters the function
+ *     last call is the one that enters the function, unless the program only builds its state
  * @param passing the saved counterexamples that pass on the base, as positions in the list of all counterexamples.
  *     Their names are not stored, since a name depends on the directory that the file is in
  * @param rows one for each function that some test enters

@@ -20,9 +20,9 @@ import java.util.Set;
  * example, a test with {@code zswap=yes} in which zswap stores no page still passes, but has not tested what its author
  * meant. {@link SettingEffects} examines each program.
  *
- * <p>A test with parameters expands into <em>cases</em>, one for each choice of their values. The keyword {@code any}
- * marks parameters whose value should not matter. Cases that differ only in those parameters form a <em>family</em>.
- * Some runs of each family are examined, and a setting is reported only if it was ineffective in all of them.
+ * <p>A test with parameters expands into <em>cases</em>, one for each choice of their values. An {@code any} line
+ * stands for calls that differ from case to case. Cases that differ only in those calls form a <em>family</em>. Some
+ * runs of each family are examined, and a setting is reported only if it was ineffective in all of them.
  */
 public final class IneffectiveSettings {
     private IneffectiveSettings() {}

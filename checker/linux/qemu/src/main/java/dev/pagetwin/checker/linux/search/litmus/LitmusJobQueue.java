@@ -49,7 +49,7 @@ final class LitmusJobQueue {
 
     /**
      * Adds one run of a variant, which is a case's program in the form in which it runs. A {@link Schedules} job
-     * without delays runs the program once, unchanged.
+     * without delays runs the program as it is.
      */
     void addSingleRun(Litmus.Case testCase, Variant variant) {
         // facts() names the values that the test asks to see, such as a call's result.

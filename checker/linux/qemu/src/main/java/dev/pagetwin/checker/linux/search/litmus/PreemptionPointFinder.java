@@ -82,7 +82,10 @@ public final class PreemptionPointFinder {
         return new PreemptionPointFinder(realRun, recordedRun, latency, hasTwoCpus).pointsOf(call);
     }
 
-    /** Times a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
+    /**
+     * Times a call on a VM that records its accesses. Returns null if the kernel has no such VM, or the call does not
+     * return there.
+     */
     private static @Nullable Profile recordRun(Vm.Image image, Program prefix, Call call) {
         Vm.Image recording = image.withFootprints();
         if (recording == null) {
@@ -113,8 +116,8 @@ public final class PreemptionPointFinder {
     }
 
     /**
-     * Returns for each delay the numbers of the kernel instructions that access shared memory at that moment. One CPU
-     * cannot preempt an atomic section, so all accesses in the section get the delay of its first access.
+     * Returns for each delay the numbers of the kernel instructions that access shared memory at that moment. With one
+     * CPU, an atomic section cannot be preempted, so all accesses in the section get the delay of its first access.
      */
     private NavigableMap<Integer, List<Integer>> accessesByDelay() {
         NavigableMap<Integer, Integer> lagByTime = lagOfRealRun();

@@ -31,7 +31,7 @@ final class RaceVariants {
 
     /**
      * Returns the variants of the race whose first call is at index {@code first}. Each variant preempts one of the
-     * racing calls. If the kernel supports two CPUs, each variant also comes in a form for two CPUs. A line is added to
+     * racing calls. A race on one CPU also gets variants for two CPUs, if the kernel supports them. A line is added to
      * {@code notes} for each variant that cannot run.
      */
     static List<Variant> allOf(Program program, int first, Capabilities kernel, Set<String> notes) {
@@ -72,7 +72,7 @@ final class RaceVariants {
         }
         calls.add(first, drainLruBatches(written, calls.get(first).mm(), kernel));
 
-        // A program with a race must begin with FIRST_RACE, an empty race that creates the second thread.
+        // After a snapshot, the executor can run a race only if it has run one before. FIRST_RACE is a dummy for that.
         List<Call> prologue = written.uses(Arg.RACE) ? Race.FIRST_RACE : List.of();
         Call setup = written.setup().with(Arg.CPUS, cpus);
         Program program = Variant.runnableFormOrNull(new Program(setup, prologue).followedBy(calls));

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * the values that the test asks to see, the run's <em>answer</em>.
  *
  * <p>If the program has a race, the job can run it several times. Each run preempts the racing call after a different
- * number of instructions, the <em>delay</em>. Otherwise the program runs once, as it is.
+ * number of instructions, the <em>delay</em>. Otherwise the program runs as it is, and perhaps a second time; see
+ * {@link #needsSettledRun}.
  *
  * @param variant the program. Its calls are those of the test, possibly reordered or with others added
  * @param delays the delays to try. Empty if the program is to run as it is
@@ -72,7 +73,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         return outcome;
     }
 
-    /** Reports the failures of a run, if any. No program ran before it, and it has no twin on an unpatched kernel. */
+    /** Reports the failures of a run, if any. There is no earlier program, and no outcome on the unpatched kernel. */
     private static void reportFailures(Worker worker, Outcome outcome) {
         worker.reportFailures(/* earlier= */ List.of(), outcome, /* theirs= */ null);
     }

@@ -34,7 +34,7 @@ final class MoveCatalog {
     private static final Set<Arg> NOT_VARIED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY, Arg.MOVE);
 
     /**
-     * The few moves with which the search brings pages into new states. The call table names them "builders".
+     * The few moves with which the search brings pages into new states. {@code calls.txt} marks them with "builds".
      */
     static final List<Move> STATE_CHANGING = CallTable.stateChangingCalls().stream()
             .map(builder -> new Move(

@@ -22,7 +22,7 @@ import java.util.TreeSet;
  *
  * @param conditions the properties of the test's program, such as mapping a file. From these, the {@link CallTable}
  *     computes a <em>weight</em> for each type of call. A weight of 0 means that the call is not tried in this program
- * @param processes the numbers of the live processes
+ * @param processes the numbers of the live processes that make moves: 0, 1 or both
  */
 record MoveFilter(
         Capabilities kernel,
@@ -31,7 +31,7 @@ record MoveFilter(
         boolean hasUserfaultfdRange,
         boolean hasPinnedPage) {
     /**
-     * The data and the tag that moves store. Both differ from the contents of a start state, so that a lost write
+     * The data and the tag that moves store. Both differ from what most pages hold at first, so that a lost write
      * shows.
      */
     private static final int NEW_DATA = 40;
@@ -78,7 +78,7 @@ record MoveFilter(
         return conditions;
     }
 
-    /** Returns a copy of each move for each live process, without the copies that {@link #allows} refuses. */
+    /** Returns a copy of each move for each of the processes, without the copies that {@link #allows} refuses. */
     List<Move> byEachProcess(List<Move> moves) {
         return processes.stream()
                 .flatMap(mm -> moves.stream().map(move -> move.with(Arg.MM, mm)))

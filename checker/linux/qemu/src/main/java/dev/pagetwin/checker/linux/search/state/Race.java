@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Race(Program prefix, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /**
-     * A dummy race of two sleeps, with which each path begins. The executor, which makes the calls inside the guest,
+     * A dummy race of two sleeps, with which each prefix begins. The executor, which makes the calls inside the guest,
      * needs this: after a snapshot, it can run a race only if the program has had a race before.
      */
     public static final List<Call> FIRST_RACE =
@@ -42,7 +42,7 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
         List<Call> observation = new ArrayList<>(after.awaitIoCalls());
         observation.addAll(after.observationCalls(/* withVmasAndCounters= */ false));
         observation.add(after.observeCall("file"));
-        // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
+        // The prefix ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
         Call drain = from.helperCalls().drainLruBatches();
         Call setup = onCpus(from.program().setup(), cpus);
         Program path = new Program(setup, FIRST_RACE)
@@ -94,7 +94,7 @@ public record Race(Program prefix, List<Call> calls, List<Call> observation, Lis
         return prefix.calls().size() + 1;
     }
 
-    /** The path, the race and its observation. */
+    /** The prefix, the race and its observation. */
     public Program programWithoutReadBack() {
         return new Program(prefix.setup().with(Arg.UNCHECKED, unchecked), prefix.calls())
                 .followedBy(calls)

@@ -33,12 +33,12 @@ public record State(StartState start, List<Move> moves) {
         return moves.size();
     }
 
-    /** The state after the first moves. */
+    /** The state after the first {@code depth} moves. */
     public State afterFirstMoves(int depth) {
         return new State(start, moves.subList(0, depth));
     }
 
-    /** The state before the {@link #lastMove} move. */
+    /** The state before the {@link #lastMove}. */
     public State beforeLastMove() {
         return afterFirstMoves(moveCount() - 1);
     }

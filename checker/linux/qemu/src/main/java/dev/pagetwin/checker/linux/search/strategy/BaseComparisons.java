@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Repeats each transition of the corpus on the patched kernel and on the base, the kernel without the patch, and
+ * Repeats the corpus's novel transitions on the patched kernel and on the base, the kernel without the patch, and
  * compares all that a process can observe. Does nothing if there is no base.
  */
 final class BaseComparisons extends TransitionSource {

@@ -5,7 +5,10 @@ import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 
-/** A type of call, with the two dimensions of its state that decide most about the code that it runs. */
+/**
+ * A type of call, with the two dimensions of its state that decide most about the code that it runs, and whether it ran
+ * changed code.
+ */
 record CallOnFolio(CallType type, Dimension.Value backing, Dimension.Value folio, boolean ranPatch) {
     static CallOnFolio of(Transition transition) {
         return of(transition, transition.from().start());

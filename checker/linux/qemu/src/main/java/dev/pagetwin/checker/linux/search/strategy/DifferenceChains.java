@@ -29,7 +29,8 @@ import java.util.Set;
  * <ul>
  *   <li>Mostly it makes further calls. The most promising queued state gets a <em>turn</em>, in which several
  *       {@link Move}s (calls on the folio under test) are tried, each from that state. After each, the pages are
- *       swapped out and read back. If the kernels still differ, the new state is queued too, so a chain of moves grows.
+ *       swapped out and read back. If the kernels still differ, the new state may be queued too, so a chain of moves
+ *       grows.
  *   <li>Now and then it tests <em>variations</em>: the calls that caused a difference, here the fork, on other kinds of
  *       memory. {@link DifferenceVariations} plans them.
  * </ul>

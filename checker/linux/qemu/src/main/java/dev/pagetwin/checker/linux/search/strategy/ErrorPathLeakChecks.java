@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks the kernel's error paths for memory leaks. {@link FaultInjection} tests calls with a failing allocation or a
  * SIGKILL. The search records each tested call as a {@link Transition} in the {@link Corpus}, its store of results.
- * This class takes such transitions from there, and has each repeated once in a {@link LeakCheck}.
+ * This class takes the novel ones with such a failure, and has each repeated once in a {@link LeakCheck}.
  */
 final class ErrorPathLeakChecks implements Source {
     private final Capabilities kernelFeatures;

@@ -35,7 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Calls with more allocations than one job may fail. A further job continues where the last job stopped.
  *   <li>Calls that are known to enter a function that the patch changes, if a failure is injected.
  *   <li>The {@link Corpus}, which holds the search's earlier tests. Such a test is a {@link Transition}: one call (a
- *       {@link Move}) in one state of memory. Each gets one job for each kind of {@link Injection}.
+ *       {@link Move}) in one state of memory. A novel one gets a job for each kind of {@link Injection}, if its call
+ *       allows injection.
  * </ol>
  */
 public final class FaultInjection implements Source {
@@ -83,8 +84,8 @@ public final class FaultInjection implements Source {
      * Creates the source.
      *
      * @param knownStates the calls that are known to enter a changed function. A {@link State} is a start state and a
-     *     list of calls, and here its last call is meant. Only calls with an injected failure are used. Their jobs fail
-     *     each allocation in turn from the first, whichever allocation had failed originally
+     *     list of calls, and here its last call is meant. Only calls with an injected failure are used. Their jobs
+     *     ignore which allocation had failed originally, or when the process was killed
      */
     public FaultInjection(Corpus corpus, List<State> knownStates, Dice dice) {
         this.corpus = corpus;

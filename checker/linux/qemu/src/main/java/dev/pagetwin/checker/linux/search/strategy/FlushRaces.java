@@ -113,7 +113,8 @@ final class FlushRaces implements Source {
      * The job that races the tested call against its partner, several times.
      *
      * @param states the states of memory to choose from. The job uses the first in which the tested call runs code that
-     *     the patch changes. If there is no such state, it uses the last
+     *     the patch changes. If there is no such state, it uses the last. Without a patch, it uses the first in which
+     *     the race is possible
      * @param move the tested call, with its pages given relative to the folio under test
      */
     record InFlush(List<State> states, Move move, long seed) implements Job {

@@ -29,7 +29,7 @@ final class OrdinaryFolios extends TransitionSource {
 
     OrdinaryFolios(TransitionPlanner planner) {
         super(planner);
-        // Only the first test with each type of call, backing and folio size is queued: add() rejects the later ones.
+        // Only the first test with each CallOnFolio is queued: add() rejects the later ones.
         Set<CallOnFolio> queued = new HashSet<>();
         this.queue = CorpusQueue.once(
                 planner.corpus(),

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks each transition of the corpus against the {@link PagingRules}, the rules on reclaim and mlock. These jobs run
+ * Checks the corpus's novel transitions against the {@link PagingRules}, the rules on reclaim and mlock. These jobs run
  * on top of the search's budget.
  */
 final class PagingChecks implements Source {

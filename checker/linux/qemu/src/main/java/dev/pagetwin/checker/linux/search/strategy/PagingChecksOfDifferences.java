@@ -14,7 +14,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks each state whose pages differ between the patched and the unpatched kernel against the {@link PagingRules},
+ * Checks states whose pages differ between the patched and the unpatched kernel against the {@link PagingRules},
  * the rules on reclaim and mlock. These jobs run on top of the search's budget.
  */
 final class PagingChecksOfDifferences implements Source {

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Holds what all {@link Source}s of race jobs share. A race runs two calls at once, and the first is a call that the
+ * Holds what all {@link Source}s of race jobs share. A race runs two calls at once, and one of them is a call that the
  * search has already tested on its own. That earlier test is a {@link Transition}.
  *
  * <ul>

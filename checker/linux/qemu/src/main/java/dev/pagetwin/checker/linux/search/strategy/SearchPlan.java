@@ -27,7 +27,8 @@ import java.util.Set;
  * patch changes. One call in one state of memory is a <em>transition</em>.
  *
  * @param corpus the results so far, which all sources share
- * @param starts the initial states of the folio under test. Together they cover each valid pair of properties.
+ * @param starts the initial states of the folio under test. Unless the user names them, they cover each valid pair of
+ *     values.
  * @param reachingPatch transitions that are known to enter a changed function. Each is given as the state after its
  *     call.
  * @param counterexamples the files to replay

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * whose pages are relative to the folio under test, is a {@link Move}. Once it has been tested in a state, it is
  * recorded as a {@link Transition}.
  *
- * <p>All {@link TransitionSource}s share one planner, so that they do not repeat each other.
+ * <p>Several {@link TransitionSource}s share one planner, so that they do not repeat each other.
  */
 final class TransitionPlanner {
     /**

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * calls to test in which states.
  */
 abstract class TransitionSource implements Source {
-    /** How many states a job tests. */
+    /** The typical number of states that a job tests. */
     static final int STATES_PER_JOB = 6;
 
     /**

@@ -6,8 +6,8 @@ import dev.pagetwin.checker.linux.search.state.Move;
 import java.util.List;
 
 /**
- * The job that carries out several {@link TransitionPlan}s. The plans share the budget of {@code steps} equally. Each
- * plan tests at least one call, and further calls until it has used its share.
+ * The job that carries out several {@link TransitionPlan}s. The plans share the budget of {@code steps} equally. Unless
+ * the job ends early, each plan tests at least one call, and further calls until it has used its share.
  */
 public record TransitionJob(List<TransitionPlan> plans, long steps) implements Job {
     @Override

@@ -183,7 +183,7 @@ final class ActionSteps {
         return LATER_STEPS.getOrDefault(first.getClass(), List.of()).contains(step.getClass());
     }
 
-    /** Why no program can cause this kind of step, or null if a program can. */
+    /** Why no program can cause this kind of step, or null if {@link #IMPOSSIBLE} does not list it. */
     static @Nullable String whyImpossible(OpKind kind) {
         return IMPOSSIBLE.get(kind.type());
     }

@@ -37,8 +37,7 @@ public final class Translator {
 
     /**
      * The minimum size of the program's address range, in pages. A reclaim call asks the kernel for as many pages as
-     * this range has. The kernel may first take the code and stack of the process that makes the calls. So a small
-     * request might never reach the pages under test.
+     * this range has. The kernel may take other pages first. So a small request might never reach the pages under test.
      */
     private static final int MIN_PAGES = 64;
 

@@ -189,8 +189,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
 
     /**
      * Calls {@code MADV_PAGEOUT} on each range. That call skips a folio with several mappings, cannot reach an unmapped
-     * folio, and leaves a folio in the swap cache if the I/O is asynchronous. In these cases the whole cgroup is
-     * reclaimed too.
+     * folio, and leaves a folio in the swap cache if the I/O is asynchronous. So the whole cgroup is reclaimed too in
+     * the first two cases, and in the third if the action drops the folio.
      */
     private void pageOut(List<Range> ranges) throws Untranslatable {
         for (Range range : ranges) {

@@ -68,7 +68,7 @@ final class CallerSearch {
     /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
 
-    /** Tells whether the tests use a knob: a sysfs file, a sysctl, a kernel parameter or the like. */
+    /** Tells whether a knob, such as a sysfs file, counts as used: the run sets it, or it is new and writable. */
     private final Predicate<KnobDeclaration> isKnobUsed;
 
     /** The functions of the binary that the search has visited. */

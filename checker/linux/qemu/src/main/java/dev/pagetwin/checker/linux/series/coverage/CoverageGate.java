@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>none of the changed code is built or can run;
  *   <li>lines never ran because the run did not set a new {@link Knob} (a run-time setting, such as a sysctl);
- *   <li>a changed function never ran at all;
+ *   <li>a changed function never ran at all, unless {@link #isOnlyCalledFromChangedBranch} excuses it;
  *   <li>fewer than {@code failUnder} percent of the changed lines ran.
  * </ul>
  *
@@ -63,7 +63,7 @@ public record CoverageGate(int failUnder) {
             return functions.size() + " changed functions never ran";
         }
         if (report.linesExpectedToRun() == 0) {
-            // The compiler has merged every changed line into other code, so none has an instruction of its own.
+            // Each changed line is exempt, or the compiler has merged it into other code.
             return "cannot tell whether the changed lines ran: the compiler folded them";
         }
         boolean reachesPercentage = 100L * report.count(Status.RAN) >= (long) failUnder * report.linesExpectedToRun();
@@ -99,7 +99,7 @@ public record CoverageGate(int failUnder) {
     /**
      * Whether a function never ran only because its call is under a condition that the series adds or changes. The
      * function is then treated like the body of a new branch: it lowers the percentage, but is no failure by itself.
-     * Returns false if the condition tests a new knob.
+     * Returns false if the condition tests a new, writable knob.
      */
     private static boolean isOnlyCalledFromChangedBranch(Gap gap, CoverageReport report) {
         // The last condition that ran on the way to the function, or null if none was found.

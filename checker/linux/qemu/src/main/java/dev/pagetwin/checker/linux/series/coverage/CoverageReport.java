@@ -61,7 +61,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     /**
-     * Whether some changed line was compiled, but has no instruction of its own. The line may still have changed the
+     * Whether some changed line was compiled, but is reported as optimised away. The line may still have changed the
      * kernel's behaviour.
      */
     public boolean hasLineOptimisedAway() {

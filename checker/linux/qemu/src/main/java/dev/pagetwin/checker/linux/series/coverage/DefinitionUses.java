@@ -19,7 +19,7 @@ import java.util.Map;
  * count as uses of {@code A}.
  */
 final class DefinitionUses {
-    /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
+    /** The most files that are searched for uses of a name. A missed use never makes a line count as run. */
     private static final int MAX_FILES = 60;
 
     /** The longest chain of definitions that is followed, as when one macro is used only by another. */

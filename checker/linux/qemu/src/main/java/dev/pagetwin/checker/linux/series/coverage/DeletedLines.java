@@ -49,7 +49,8 @@ public final class DeletedLines {
                 continue;
             }
             for (ChangedLine line : baseHunks.get(i).lines()) {
-                // Skip the lines of a function that the series removes. The deleted calls to it are measured.
+                // Skip C lines outside functions, and the lines of a function that the series removes. The deleted
+                // calls to that function are measured.
                 if (patched.keepsFunctionOf(line)) {
                     requiredLines.add(line.sourceLine());
                 }

@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
  * then, a hunk that only deletes has a single line, which represents the code around the deletion.
  *
  * @param lines the added lines, followed by the deleted lines; empty if the hunk changes no executable code
- * @param onlyDeletes whether the hunk only deletes code
+ * @param onlyDeletes whether the hunk only deletes code; also true for a hunk of Rust or of a device tree
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean onlyDeletes) {
     HunkCoverage mapLines(UnaryOperator<ChangedLine> change) {

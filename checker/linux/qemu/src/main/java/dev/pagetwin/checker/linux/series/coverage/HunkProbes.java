@@ -8,6 +8,7 @@ import java.util.List;
  * The lines of one hunk that count for coverage, each with the instructions that would show that it ran.
  *
  * @param onlyDeletes whether the hunk only deletes code. Its only line is then the remaining code next to the deletion.
+ *     Also true for a hunk of Rust or of a device tree, which counts as one line too.
  */
 record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<ProbedLine> lines, boolean onlyDeletes) {
     /**

@@ -101,7 +101,7 @@ final class LastConditions {
      * nearest to the callee.
      */
     private List<SourceFunction> callersOf(SourceFunction callee) {
-        // A local function, such as a static function in a C file, can be called only from its own file.
+        // A static function in a C file can be called only from its own file.
         List<SourceFile> files = callee.isStatic()
                 ? List.of(tree.patchedFile(callee.path()))
                 : tree.filesMentioning(callee.name(), MAX_FILES);

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param hunks every hunk of the series
  */
 record LayoutAdvice(PatchedTree tree, List<HunkProbes> hunks) {
-    /** Returns one note for each layout that matters, which names the first changed line that depends on it. */
+    /** Returns one note for each layout that matters, which points to the first hunk that depends on it. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         for (PageTableLayout layout : PageTableLayout.values()) {

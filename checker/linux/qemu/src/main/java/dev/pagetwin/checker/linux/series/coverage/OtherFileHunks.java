@@ -39,7 +39,7 @@ final class OtherFileHunks {
         this.after = withoutCommentsAndHelp(change.path(), change.after());
     }
 
-    /** False if only comments, help texts and white space differ. */
+    /** False if only white space differs, or the comments and help texts of a Makefile or Kconfig file. */
     boolean changesCode() {
         return change.hunks().stream().anyMatch(this::changesWords);
     }
@@ -121,7 +121,7 @@ final class OtherFileHunks {
         return List.of(String.join(" ", lines).strip().split("\\s+"));
     }
 
-    /** The lines of a file, with comments and Kconfig's help texts blanked. */
+    /** The lines of a file, with the comments and help texts of Makefiles and Kconfig files blanked. */
     private static List<String> withoutCommentsAndHelp(String path, String text) {
         List<String> lines = List.of(text.replace("\t", TAB).split("\n", -1));
         if (path.contains("Kconfig")) {

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * code, the report advises a second run with that layout. The code is recognised by the names that it uses.
  */
 enum PageTableLayout {
-    /** With 39 address bits and 4K pages, the PUD is folded into the PGD. */
+    /** The default, with 39 address bits and 4K pages, has only three levels: the PUD is folded into the PGD. */
     FOUR_LEVELS(
             "(?i:(\\w+_)?(pud|p4d)p?(_\\w+)?)|CONFIG_PGTABLE_LEVELS|VA_BITS\\w*|vabits_actual|pgtable_l[45]_enabled",
             "the number of page table levels",

@@ -115,8 +115,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Returns advice for changed lines that depend on another page table layout than this kernel's. The advice names
-     * the first such line, and the config option that selects its layout.
+     * Returns advice for changed lines that depend on another page table layout than this kernel's. The advice points
+     * to the first hunk with such a line, and names the config option that selects its layout.
      */
     public List<String> pageTableLayoutAdvice() {
         return new LayoutAdvice(tree, hunks).notes();

@@ -36,7 +36,7 @@ final class Reachability {
     private final CompiledCode compiledCode;
     /** The instructions that have run, numbered as in the {@link LineTable}. */
     private final BitSet executed;
-    /** Tells whether the test run sets a sysfs file, a sysctl, a kernel parameter or the like. */
+    /** Tells whether a setting, such as a sysfs file, counts as used: the run sets it, or it is new and writable. */
     private final Predicate<KnobDeclaration> isUsedByRun;
     /** The cached answers for functions, by their first lines. */
     private final Map<SourceLine, Optional<Reason>> reasonByFunction = new HashMap<>();

@@ -17,9 +17,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Finds the source of places in a built kernel, for messages to the user. A place is either a frame of a stack trace,
- * or an instruction that ran in a test. An instruction is given as a number, which {@link Trace#instructionNumber}
- * computes from its address.
+ * Finds the source of places in a built kernel. A place is either a frame of a stack trace, or an instruction that ran
+ * in a test. An instruction is given as a number, which {@link Trace#instructionNumber} computes from its address.
  *
  * <p>Because of inlining, an address has a chain of source positions. The chain starts in the innermost inlined
  * function, and ends in the real function that contains the address.

@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A process that uses an entry holds a <em>lease</em> on it until {@link #close}. Many processes can lease the
  *       same entry, and a leased entry is never evicted. {@link Leases} implements this with file locks.
  *   <li>A workspace also has a lock of its own, so that only one build at a time changes it; see {@link #tryRunLocked}.
- *   <li>Entries are created and deleted by renaming, so that an interruption never leaves a partial entry.
+ *   <li>Kernels are stored, and entries are deleted, by renaming, so that an interruption leaves neither half done.
  * </ul>
  *
  * <p>{@link #trim} evicts the least recently used entries when the cache is over its limit.

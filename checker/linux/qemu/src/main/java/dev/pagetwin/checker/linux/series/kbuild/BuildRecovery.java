@@ -22,7 +22,7 @@ import java.util.Set;
  *
  * <ul>
  *   <li>A marker file exists while make runs. If a later run finds the marker, make was interrupted. All files that are
- *       newer than the marker are then deleted, except for objects that make has finished.
+ *       newer than the marker are then deleted, except for finished objects and Kconfig's stamp files.
  *   <li>Files with visible damage are deleted even without a marker. The marker may have been lost in a crash of the
  *       machine, and older versions of pagetwin wrote none.
  * </ul>

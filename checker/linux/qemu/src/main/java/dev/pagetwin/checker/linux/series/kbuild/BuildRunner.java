@@ -179,7 +179,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> filesWithou
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
         // Tell our make wrapper where to record the steps of the build, which are kbuild's recursive makes.
         command.add("PAGETWIN_STEPS=" + workspace.recordedSubMakes());
-        // Tell the compiler wrapper which files the series changes. Those get no precompiled header.
+        // Tell the compiler wrapper which files get no precompiled header, usually those that the series changes.
         command.add("PAGETWIN_CHANGED=" + String.join(" ", filesWithoutPch));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, SUPERVISOR_NAME));
         // flock must come after the supervisor, which would otherwise close the lock's file descriptor.

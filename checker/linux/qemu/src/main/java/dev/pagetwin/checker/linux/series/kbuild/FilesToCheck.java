@@ -106,7 +106,7 @@ final class FilesToCheck {
                 .noneMatch(path -> sources.contains(path) || mayAffectOtherFiles(path));
     }
 
-    /** False only for a C file that no file includes, and that is not part of a tool that the build runs. */
+    /** False only for a C file that no C file includes, and that is not part of a tool that the build runs. */
     private boolean mayAffectOtherFiles(String path) {
         return !SeriesVersions.isOnlyKernelCode(path) || includerByFile.containsKey(path);
     }

@@ -137,7 +137,7 @@ final class KernelCompiler {
     }
 
     /**
-     * Returns the objects that must be compiled because of a changed header, as paths without {@code .o}. The result is
+     * Returns the objects that the comparison of headers found not reusable, as paths without {@code .o}. The result is
      * empty if {@link HeaderSetBuilder} has not analysed the headers.
      */
     private List<String> objectsAffectedByHeaders() throws IOException {

@@ -16,7 +16,8 @@ import java.util.List;
 /**
  * Extracts the {@link Layout} of the kernel that was just built: the addresses of variables and the offsets of fields,
  * with which pagetwin's QEMU plugin reads the kernel's data. The shell script {@code layout}, a resource of this
- * package, gets these values by compiling {@code layout.c} against the kernel's headers. The script runs in a sandbox.
+ * package, takes the addresses from System.map, and gets the other values by compiling {@code layout.c} against the
+ * kernel's headers. The script runs in a sandbox.
  */
 record LayoutScript(Workspace workspace, Toolchain tools, Make make) {
     /** Returns the script and the C file that it compiles. They are part of a kernel's cache key. */

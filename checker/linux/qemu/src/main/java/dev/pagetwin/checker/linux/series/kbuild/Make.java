@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 
 /**
  * Runs the kernel's own Makefiles (kbuild) in the workspace, the directory in which pagetwin builds kernels. make runs
- * in a sandbox, and can write only its output directory. {@link KernelCompiler} decides what to run, {@link
- * MakeCommands} composes the command lines, and {@link BuildRunner} runs them.
+ * in a sandbox, and can write only its output directory and the precompiled headers. {@link KernelCompiler} decides
+ * what to run, {@link MakeCommands} composes the command lines, and {@link BuildRunner} runs them.
  *
  * <p>Two scripts, which are resources of this package, make builds faster:
  *

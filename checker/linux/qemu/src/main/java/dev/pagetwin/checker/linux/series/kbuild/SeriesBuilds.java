@@ -187,7 +187,7 @@ final class SeriesBuilds {
         return files;
     }
 
-    /** Builds the base if {@code version} is a patched version, which starts from a copy of the base's objects. */
+    /** Brings the base's objects up to date if {@code version} is a patched version, which starts from a copy. */
     private void buildBaseIfNeededFor(Overlay version) throws IOException {
         if (version.equals(series.base()) || compiler.isBaseBroken() || seriesWorkspace.hasBaseObjects()) {
             return;

@@ -52,7 +52,7 @@ record SeriesVersions(
      *     while other files may get a precompiled header (PCH)
      * @param addedOptions the bool and tristate options that it adds to Kconfig, which are switched on if possible
      * @param name a description for the user
-     * @param key the cache key, which is equal for versions that give the same kernel
+     * @param key the cache key. Versions with the same key give the same kernel
      */
     record KernelJob(
             Snapshot sources,

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A version is given as an {@link Overlay}: the files in which it differs from the user's tree. A {@link KernelJob}
  * describes its build.
  *
- * <p>Every use of make takes these steps:
+ * <p>Building a version takes these steps:
  *
  * <ol>
  *   <li>{@link #runLockedUnlessCached} takes the workspace's lock.

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The sources of one version of the kernel. They are the user's tree without its build products, plus an {@link
- * Overlay}, which holds the files that a patch series changes, adds or deletes. The digest of a snapshot is the main
+ * Overlay}, which holds the files in which the version differs from that tree. The digest of a snapshot is the main
  * part of a kernel's cache key. The user's tree is never written.
  *
  * <p>The constructor lists the files of the tree on disk, and gives a snapshot with an empty overlay. {@link

@@ -140,7 +140,7 @@ record Workspace(BuildCache cache, Path directory) {
         activate(series);
     }
 
-    /** Activates a throwaway copy of a set of objects. No cached kernel is ever linked from this copy. */
+    /** Activates a throwaway copy of a set of objects. No {@link Build} is ever linked from this copy. */
     void activateScratchCopy(ObjectSet original) throws IOException {
         activateCopy(original, sets().scratch());
     }

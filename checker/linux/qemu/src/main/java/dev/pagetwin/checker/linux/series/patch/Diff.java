@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * which would run any ed script that it finds there. The option {@code --unified} prevents that for the first file
  * only.
  *
- * @param text the input for GNU patch; or, if the diff is {@code binary}, the whole original text for git
+ * @param text the input for GNU patch; or, if the diff is binary, the whole original text for git
  * @param paths every path that a header names, without its first component
  * @param possiblyLostChanges the lines of the prose that might have been meant as a change
  */

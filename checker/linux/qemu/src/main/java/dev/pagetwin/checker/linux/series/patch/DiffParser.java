@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
  *
  * <p>GNU patch skips whatever it does not recognise, so a diff that a mailer has damaged would be tested with only some
  * of its changes. This parser therefore accepts only file headers and complete hunks as the input for GNU patch. It
- * hands every other line to a {@link ProseChecker}, which looks for the remains of a damaged diff.
+ * skips range-diffs and interdiffs, and hands every other line to a {@link ProseChecker}, which looks for the remains
+ * of a damaged diff.
  *
  * <p>The patterns are matched at the start of a line, and each line includes its newline.
  */

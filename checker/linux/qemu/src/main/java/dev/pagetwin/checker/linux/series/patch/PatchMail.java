@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * @param id the Message-ID, or empty
  * @param references the ids of the mails above it in its thread; the last is its parent
  * @param baseCommit the commit ID in the mail's {@code base-commit} line, or empty
- * @param diff the text after the commit message
+ * @param diff the text to apply, normally what follows the commit message
  * @param diffLine the number of the line in the user's file at which {@code diff} starts; 0 if unknown, as for a mail
  *     in base64
  */

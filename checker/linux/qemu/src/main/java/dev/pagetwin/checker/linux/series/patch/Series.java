@@ -83,7 +83,7 @@ public record Series(
      * Finds the patches that may have made a hunk, much like {@code git blame}. Returns their numbers, counted from 1.
      *
      * <p>The caller chooses which of the hunk's added lines to trace, such as those that a test has run. The hunk's
-     * deleted lines are always traced.
+     * deleted lines are traced too, except those without a letter or digit.
      *
      * @param hunk a hunk of {@code file}, and so part of the combined diff of all patches
      * @param addedLinesToTrace line numbers in the patched file, counted from 1; lines outside the hunk are ignored

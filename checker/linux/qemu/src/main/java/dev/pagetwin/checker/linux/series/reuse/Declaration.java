@@ -36,7 +36,9 @@ record Declaration(
         return nameIfRemovable.isEmpty();
     }
 
-    /** Returns whether two declarations differ at most in the line at which they start. */
+    /**
+     * Returns whether two declarations differ at most in the line at which they start. For types, only the text counts.
+     */
     boolean isSameAs(Declaration other) {
         if (!text.equals(other.text)) {
             return false;

@@ -21,7 +21,7 @@ public final class MovedLines {
 
     /** The headers that the patch changes. */
     private final ChangedHeaders headers;
-    /** For each old line of a changed header, its new number minus its old number. */
+    /** For each old line that {@link #add} has recorded, its new number minus its old number. */
     private final Map<Place, Integer> shifts = new HashMap<>();
 
     MovedLines(ChangedHeaders headers) {

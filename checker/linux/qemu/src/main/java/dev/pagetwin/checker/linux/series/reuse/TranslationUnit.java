@@ -13,9 +13,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Tells whether an object file can be reused after a patch to headers. A unit holds the C declarations that the
- * compiler sees for one object, and knows which of them are <em>live</em>, that is, can affect the object. An inline
- * function, a prototype or an extern variable is called <em>removable</em>: it is live only if a live declaration
- * mentions its name. All other declarations are always live.
+ * compiler sees for one object, and knows which of them are <em>live</em>, that is, can affect the object. A static
+ * inline function, a prototype or an extern variable is normally <em>removable</em>: it is live only if a live
+ * declaration mentions its name. All other declarations are always live.
  *
  * <p>Two units with the same live declarations give the same code and data. {@link #requireSameCodeAs} makes
  * that comparison.

@@ -114,8 +114,8 @@ public final class CReproducer {
     }
 
     /**
-     * Whether a counterexample lets one process see the data or tags of another process, either through a bug or with
-     * ptrace. No reproducer is written for it, since the program could serve as an exploit.
+     * Whether a counterexample may let a process see stale data or tags, or those of another process, either through a
+     * bug or with ptrace. No reproducer is written for it, since the program could serve as an exploit.
      */
     private static boolean couldExposeOtherOwner(Counterexample cex) {
         return cex.divergence().leaksInformation()

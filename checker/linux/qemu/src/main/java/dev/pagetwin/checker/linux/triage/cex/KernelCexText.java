@@ -185,7 +185,7 @@ public final class KernelCexText {
     /**
      * The locations in the kernel's source between which a racing call was preempted. An unknown location is empty.
      *
-     * @param before the call's last access to shared memory before the preemption
+     * @param before the call's last access to shared memory from mm or file system code before the preemption
      * @param after its first such access afterwards
      */
     public record PreemptionSite(String before, String after) {}

@@ -53,8 +53,8 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
         if (knowsAllAllowedValues) {
             return new ReproducerCheck(callNumber, field, page, granule, Rule.ONE_OF, mismatch.allowed());
         }
-        // A positive result is the number of pages that a userfaultfd call has handled. If that number was too large,
-        // larger numbers are wrong too. So if a call on 4 pages has wrongly returned 2, the check rejects 2, 3 and 4.
+        // A positive result is assumed to be too large a count of pages, as from a userfaultfd call. Larger counts are
+        // then wrong too. So if a call on 4 pages has wrongly returned 2, the check rejects 2, 3 and 4.
         boolean isPageCount = mismatch.kind() == Violation.Kind.WRONG_RESULT && mismatch.found() > 0;
         long lastRejected = isPageCount ? Math.max(mismatch.found(), call.len()) : mismatch.found();
         List<Long> rejected =

@@ -108,7 +108,10 @@ record ReproducerTables(
         return "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
     }
 
-    /** The types of call whose failure makes the reproducer abandon its run, which then neither passes nor fails. */
+    /**
+     * The types of call whose failure makes the reproducer abandon its run. That run then neither passes nor fails,
+     * unless {@code mustComplete} is set.
+     */
     private String mustSucceedTable() {
         String rows = program.calls().stream()
                 .filter(this::mustSucceed)

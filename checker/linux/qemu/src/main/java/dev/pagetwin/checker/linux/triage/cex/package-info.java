@@ -1,2 +1,2 @@
-/** A failing program as a counterexample file and as a C reproducer. */
+/** A failing program as text for a report or a mail, and as a long C reproducer. */
 package dev.pagetwin.checker.linux.triage.cex;

@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param state the state of memory after the example's call
  * @param program the calls that set memory up for the example, and then the example's call
  * @param counterexample the example in a form that can be saved and replayed
- * @param transitions all transitions in which the observable differs
- * @param otherObservableNames the names of the other observables that differ in the example
+ * @param transitions the transitions in which the observable differs, except those that earlier changes cover
+ * @param otherObservableNames the other observables that differ in the example and were not yet reported
  */
 public record Change(
         Difference difference,
@@ -43,8 +43,8 @@ public record Change(
     /**
      * Creates the change of one observable.
      *
-     * @param differences the confirmed differences of the example
-     * @param transitions all transitions in which the observable differs
+     * @param differences the confirmed differences of the example that are not yet reported
+     * @param transitions the transitions in which the observable differs, except those that earlier changes cover
      */
     static Change of(
             Capabilities kernel,
@@ -117,7 +117,7 @@ public record Change(
         }
     }
 
-    /** The names of all observables that differ in the example. */
+    /** The name of the observable, and the {@link #otherObservableNames}. */
     SortedSet<String> observableNames() {
         SortedSet<String> names = new TreeSet<>(otherObservableNames);
         names.add(difference.observable().name());

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class ChangeGrouping {
     private final Comparer comparer;
 
-    /** The transitions that are in no change yet, shortest first. */
+    /** The transitions that may still have a difference to report, shortest first. */
     private final List<Transition> ungrouped;
 
     /** Tells what still differs in each transition, leaving out noise and what earlier changes have reported. */

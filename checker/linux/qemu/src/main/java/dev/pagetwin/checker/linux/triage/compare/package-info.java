@@ -1,2 +1,2 @@
-/** What a patch changes in behaviour and cost, compared with its base. */
+/** What a patch changes in behaviour, compared with its base. */
 package dev.pagetwin.checker.linux.triage.compare;

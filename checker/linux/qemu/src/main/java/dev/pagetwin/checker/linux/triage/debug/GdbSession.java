@@ -30,8 +30,8 @@ import java.util.function.Consumer;
  */
 public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
     /**
-     * The function at which the guest stops. Every system call and page fault starts here. A stop in user mode would be
-     * useless, since QEMU would then not let gdb read the kernel's memory.
+     * The function at which the guest stops. Every system call and user page fault starts here. A stop in user mode
+     * would be useless, since QEMU would then not let gdb read the kernel's memory.
      */
     private static final String ENTRY = "el0t_64_sync_handler";
 

@@ -93,7 +93,7 @@ final class ParentCheck {
 
     /**
      * A leak counter is a sum of terms, each a number from a file. Returns the terms that any machine can read. The
-     * other terms are small corrections, or belong to the cgroups of our guest.
+     * other terms are small corrections, or belong to the cgroups or the swap device of our guest.
      */
     private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortReproducer {
         List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()

@@ -21,7 +21,7 @@ import java.util.List;
  * }
  * </pre>
  *
- * <p>For a program with a single process, the methods write nothing.
+ * <p>For a program without a fork or an exit, the methods write nothing.
  */
 final class ProcessBlocks {
     private final List<Call> calls;

@@ -51,7 +51,7 @@ final class VisibleDamage {
     }
 
     /**
-     * Returns the longer programs to try, the shortest first. Each ends with reads by every process. A write before the
+     * Returns the longer programs to try, in order. Each ends with reads by every process. A write before the
      * reads reveals a page that is wrongly shared or writable. A swap-out before the reads reveals a page that is
      * wrongly clean.
      */
@@ -95,8 +95,8 @@ final class VisibleDamage {
     }
 
     /**
-     * Gives each write of the byte 1 a byte of its own. When the program was shrunk, its writes were all simplified to
-     * store 1. A lost write then goes unnoticed, because the page already holds the same byte.
+     * Gives each write of the byte 1 a byte of its own. When the program was shrunk, its writes were changed to store 1
+     * where possible. A lost write then goes unnoticed, because the page already holds the same byte.
      */
     private static Program withDistinctData(Program program) {
         List<Call> calls = new ArrayList<>();

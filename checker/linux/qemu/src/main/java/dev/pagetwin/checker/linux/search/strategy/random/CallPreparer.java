@@ -104,7 +104,7 @@ record CallPreparer(ProgramDraft draft, Dice dice) {
         boolean registered = draft.tryAdd(
                 draft.callGenerator().drawCallOn(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         draft.tryAdd(call);
-        // A range in write-protect mode stays registered. In the other modes, it is usually unregistered again.
+        // A range in the mode "wp" stays registered. In the other modes, it is usually unregistered again.
         boolean unregisters = registered && !mode.equals("wp") && !dice.oneIn(3);
         if (unregisters) {
             draft.tryAdd(defaultCallOn(CallType.UFFD_UNREGISTER, range));

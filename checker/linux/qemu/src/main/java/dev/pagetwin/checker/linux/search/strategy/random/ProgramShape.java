@@ -36,7 +36,7 @@ record ProgramShape(
         int taggedInFour,
         boolean storesFewValues,
         int wholeFoliosInEight) {
-    /** The most pages that one read or write covers. */
+    /** The most pages that one randomly drawn read or write covers. */
     static final int MAX_ACCESS = 32;
 
     /** Replaces {@link #MAX_ACCESS} in a program with a large range, where longer accesses would only cost time. */

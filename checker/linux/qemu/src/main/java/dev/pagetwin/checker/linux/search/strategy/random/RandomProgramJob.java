@@ -25,8 +25,8 @@ import java.util.List;
 
 /**
  * Generates and runs a few random test programs, one from each given state of memory. It checks them for kernel memory
- * leaks, and compares each with the <em>base</em>, the kernel without the patch. {@link RandomPrograms} creates these
- * jobs.
+ * leaks, and runs those that may show a regression on the <em>base</em>, the kernel without the patch. {@link
+ * RandomPrograms} creates these jobs.
  *
  * @param from the states in which the programs begin
  * @param favoured the types of call that the programs make more often
@@ -92,8 +92,8 @@ record RandomProgramJob(List<State> from, List<CallType> favoured, int cpus, lon
     }
 
     /**
-     * Looks for a regression: something that works only on the base. The comparison always uses a guest with one CPU,
-     * because with two CPUs the kernels need not agree; see {@link Compatibility#comparableCalls}.
+     * Looks for a regression: something that works only on the base. Only the {@link Compatibility#comparableCalls} are
+     * compared. The run on the base, and any repeated run on the tested kernel, use one CPU.
      */
     private static void compareWithBase(Worker worker, Outcome outcome) {
         MeteredKernel base = worker.base();

@@ -32,11 +32,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Creates the jobs that run long random test programs. Each {@link RandomProgramJob} generates and runs a few programs.
  *
- * <p>A program begins in a {@link State} of memory. Half of the programs begin in a plain {@link StartState}, such as a
- * swapped-out shared folio. The others continue an interesting test from the {@link Corpus}. Such a test is a {@link
- * Transition}: one call in one state.
+ * <p>A program begins in a {@link State} of memory. At least half of the programs begin in a plain {@link StartState},
+ * such as a swapped-out shared folio. The others continue an interesting test from the {@link Corpus}. Such a test is a
+ * {@link Transition}: one call in one state.
  *
- * <p>Results also flow back. If a call of a random program runs new code, a later job retests that call on its own.
+ * <p>Results also flow back. If a call of a random program runs new code, a later job may retest that call on its own.
  * This adds it to the corpus, where the rest of the search finds it.
  */
 public final class RandomPrograms implements Source {
@@ -132,8 +132,8 @@ public final class RandomPrograms implements Source {
     }
 
     /**
-     * Returns the job that tests a call on its own. Usually few of the earlier calls matter, so the call is tried three
-     * times: after only the previous call, after the last few calls, and after all earlier calls.
+     * Returns the job that tests a call on its own. Usually few of the earlier calls matter, so the call is tried up to
+     * three times: after only the previous call, after the last few calls, and after all earlier calls.
      */
     private static Job retestJob(PromisingCall call) {
         List<Move> earlier = call.before().moves();
@@ -148,7 +148,7 @@ public final class RandomPrograms implements Source {
 
     /**
      * Queues the calls that have run new code, or were the first of their type to run code that the patch changes. The
-     * calls with the most new code come first.
+     * calls with the most new code come first, and those that do not fit into the short queue are dropped.
      */
     @Override
     public void learn(Job job, JobResult result) {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the conditional branch instructions of a built kernel, and their source lines. The coverage report uses them
- * to tell which branches belong to the conditions that a patch series changes.
+ * Finds the conditional branch instructions of a built kernel, and their source lines. They tell which branches belong
+ * to the conditions that a patch series changes, so that the guest can record which way those go.
  *
  * <p>The branches are decoded from the Image, the kernel's bootable binary. An <em>instruction number</em> is an
  * instruction's address divided by 4, and cut to 24 bits ({@link Trace#instructionNumber}).

@@ -18,8 +18,8 @@ import java.util.TreeMap;
  * graph has the direct callers, the system calls that it implements, and whether its address is taken.
  *
  * <p>The graph is decoded from the Image (the kernel's bootable binary) and its symbols. So it also has the calls that
- * macros hide in the source. An address counts as taken if the Image stores it as a pointer, or if another function
- * computes it.
+ * macros hide in the source. An address counts as taken if the Image stores it as a pointer outside the table of system
+ * calls, or if another function computes it.
  */
 public final class KernelCallGraph {
 

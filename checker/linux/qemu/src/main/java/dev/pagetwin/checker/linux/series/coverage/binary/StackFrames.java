@@ -37,7 +37,7 @@ public record StackFrames(KernelSymbols symbols, Addr2Line addr2Line) {
     private static final Pattern PROGRAM_COUNTER = Pattern.compile("pc : (\\S+)");
 
     /**
-     * Adds file and line to each frame of a report. Each inlined function gets an extra line in the report. A frame
+     * Adds file and line to each frame of a report. In a call trace, each inlined function gets an extra line. A frame
      * stays as it is if it does not identify exactly one function.
      */
     public String withSourceLines(String report) {

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * settings. The coverage report can then explain that some code did not run because the user has not set a knob.
  *
  * <p>A knob is new if a hunk adds its {@link KnobDeclaration}, and no hunk deletes a declaration of the same name. This
- * class only looks at the tokens of the changed files, and relies on the kernel's naming conventions.
+ * class finds declarations by the tokens of the changed files, and relies on the kernel's naming conventions.
  */
 public final class Knobs {
 

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells which hunks of a changed C or assembly file need to be tested. Two kinds of hunk do not:
+ * Tells which hunks of a changed C or assembly file need to be tested. Those of a deleted file do not, nor does:
  *
  * <ul>
  *   <li>a hunk that changes only comments, layout or the name of a static function;

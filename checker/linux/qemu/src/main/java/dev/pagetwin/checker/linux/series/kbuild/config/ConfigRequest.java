@@ -126,7 +126,7 @@ public record ConfigRequest(
         return !isFullConfig && userValues.containsKey(option);
     }
 
-    /** Returns the options without which pagetwin cannot test the kernel. */
+    /** Returns the options that must be on: those that pagetwin needs, and those of {@link #debug}. */
     public List<String> required() {
         List<String> required = new ArrayList<>(KernelConfig.required());
         required.addAll(debug.options());

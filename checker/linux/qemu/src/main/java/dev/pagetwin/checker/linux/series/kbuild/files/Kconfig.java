@@ -26,7 +26,7 @@ public final class Kconfig {
     /**
      * Reads the Kconfig files among {@code paths}, and ignores the other paths. {@code source} lines are not followed.
      *
-     * @param overlay the files that patches have changed; these are read in place of the files in {@code tree}
+     * @param overlay the files in which the version to read differs from {@code tree}
      *
      * @throws IOException if a file cannot be accessed
      */

@@ -41,7 +41,7 @@ public record ObjectSet(Path directory) {
         HEADERS,
         /** In the header set: the objects that include a changed header but are not affected, one on each line. */
         REUSED,
-        /** In the header set: a line {@code OBJECT: REASON} for each object that must be compiled again. */
+        /** In the header set: a line {@code OBJECT: REASON} for each compared object that cannot be reused. */
         REASONS
     }
 

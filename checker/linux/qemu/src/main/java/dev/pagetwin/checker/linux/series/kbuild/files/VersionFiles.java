@@ -12,7 +12,7 @@ import java.nio.file.Path;
 
 /**
  * Reads single files of one version of the kernel. A version is the user's tree plus an {@link Overlay}, which holds
- * the files that a patch series changes, adds or deletes.
+ * the files in which the version differs from that tree.
  */
 public final class VersionFiles {
     private VersionFiles() {}

@@ -34,8 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param setup provides the cross-compiler, the libc and the cache
  * @param linux the kernel tree under test, or null if there is none
- * @param version the files that the patch series changes in that tree, with their new contents. The tree on disk is not
- *     patched, so these files are read in place of the files on disk
+ * @param version the files in which the kernel, with or without the patch series, differs from that tree. They are read
+ *     in place of the files on disk
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
 
@@ -45,8 +45,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * @throws BadInput with the compiler's error, or if a file or a library is missing
      */
     public byte[] build(UserProgram program) {
-        // The archive starts with one file, the disk image for the program's working directory. Then
-        // add the directories bin and lib.
+        // If the host has mke2fs, the archive starts with the disk image for the program's working directory.
         Cpio archive = setup.newArchiveWithWorkDisk().directory("bin").directory("lib");
         String pathInGuest = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache cache = new BuildCache(setup.cache().root())) {

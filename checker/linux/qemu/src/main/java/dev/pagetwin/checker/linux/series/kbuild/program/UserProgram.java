@@ -48,7 +48,8 @@ public record UserProgram(
      *
      * @param linux the kernel tree under test, given with {@code --tree}, or null. A selftest in that tree need not
      *     exist yet, since the patch series may add it.
-     * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
+     * @throws BadInput for a command that is too long, a missing C file, or a file that cannot run in the guest, such
+     *     as a script or a binary for another machine
      */
     public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
         return ProgramCommandParser.parse(text, linux);
@@ -58,7 +59,7 @@ public record UserProgram(
      * Returns the program files that a command names, without its variables and arguments. Unlike {@link #parse}, this
      * does not check that the files exist or are programs.
      *
-     * @throws BadInput for too many arguments
+     * @throws BadInput if the command is too long
      */
     public static List<Path> filesIn(String text) {
         return ProgramCommandParser.filesIn(text);
