@@ -53,10 +53,12 @@ record ReproducerCheck(int call, ObservedField field, Span pages, Span granules,
         if (knowsAllAllowedValues) {
             return new ReproducerCheck(callNumber, field, page, granule, Rule.ONE_OF, mismatch.allowed());
         }
-        // A positive result is assumed to be too large a count of pages, as from a userfaultfd call. Larger counts are
-        // then wrong too. So if a call on 4 pages has wrongly returned 2, the check rejects 2, 3 and 4.
-        boolean isPageCount = mismatch.kind() == Violation.Kind.WRONG_RESULT && mismatch.found() > 0;
-        long lastRejected = isPageCount ? Math.max(mismatch.found(), call.len()) : mismatch.found();
+        // If a count of pages is too large, as from a userfaultfd call, then larger counts are wrong too. So if a call
+        // on 4 pages has returned 2 instead of 1, the check rejects 2, 3 and 4.
+        boolean isCountTooLarge = mismatch.kind() == Violation.Kind.WRONG_RESULT
+                && mismatch.found() > 0
+                && mismatch.allowed().stream().allMatch(allowed -> allowed < mismatch.found());
+        long lastRejected = isCountTooLarge ? Math.max(mismatch.found(), call.len()) : mismatch.found();
         List<Long> rejected =
                 LongStream.rangeClosed(mismatch.found(), lastRejected).boxed().toList();
         return new ReproducerCheck(callNumber, field, page, granule, Rule.NONE_OF, rejected);

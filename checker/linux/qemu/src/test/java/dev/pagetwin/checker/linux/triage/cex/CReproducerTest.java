@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
+import java.util.List;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +70,19 @@ class CReproducerTest {
         assertThat(source(Failure.Source.LEAK, "leaked swap slots")).contains(".blind_spot = \"\"", "SwapFree:");
         assertThat(source(Failure.Source.CRASH, "WARNING in f")).contains(".blind_spot = \"\"");
         assertThat(source(Failure.Source.CRASH, "f: Bad swap entry")).contains(".blind_spot = \"this report");
+    }
+
+    @Test
+    void aWrongCountOfPagesNeverRejectsTheRightCount() {
+        assertThat(rejectedCounts(/* found= */ 2, /* right= */ 1)).containsExactly(2L, 3L, 4L);
+        assertThat(rejectedCounts(/* found= */ 2, /* right= */ 4)).containsExactly(2L);
+    }
+
+    private static List<Long> rejectedCounts(long found, long right) {
+        Program program = Program.parse("setup pages=4; mmap len=4; inspect walk=pagemap len=4");
+        Violation.Mismatch mismatch =
+                new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, List.of(right));
+        return ReproducerCheck.ofRecordedFailure(program, program.calls().size(), mismatch).values();
     }
 
     @Test
