@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Replays a failed {@link LiveRun} on a new kernel, with more checks, to find the first step that is wrong.
@@ -43,7 +44,7 @@ final class FailureReplay {
         Divergence failure = twin.divergence();
         if (failure == null) {
             // Only a probe has failed, and a probe records no details.
-            Difference wrongResult = new Difference("result", /* spec= */ "rejected", /* impl= */ "another");
+            Difference wrongResult = Difference.of(StatePath.RESULT, /* spec= */ "rejected", /* impl= */ "another", /* implSymbols= */ Set.of());
             failure = Divergence.of(steps.size(), List.of(wrongResult), /* broken= */ List.of());
         }
         return UnshrunkFailure.notRepeated(design, twin.machine().bounds(), twin.comparison(), steps, failure);
