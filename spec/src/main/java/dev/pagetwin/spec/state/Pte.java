@@ -28,9 +28,9 @@ public sealed interface Pte
      * @param tagged whether the PTE has the tagged memory attribute
      * @param dirty the dirty bit
      * @param age the access flag ({@code pte_young})
-     * @param waits whether the page still needs RAM to hold its tags. This happens only if the kernel reserves such tag
-     *     storage on demand. A waiting PTE is {@code PROT_NONE} although its VMA is accessible, so that the next access
-     *     faults and reserves the storage
+     * @param waits whether the PTE was made inaccessible because its page had no RAM to hold its tags. This happens
+     *     only if the kernel reserves such tag storage on demand. A waiting PTE is {@code PROT_NONE} although its VMA
+     *     is accessible, so that the next access faults, and reserves the storage if the page still has none
      */
     record Present(Pfn page, Prot prot, boolean tagged, boolean dirty, AccessFlag age, boolean waits)
             implements Pte, Mapped {

@@ -256,8 +256,8 @@ public final class UserDesign implements Design {
 
     /**
      * The CPU models to test. They differ in their break-before-make level, which says when a PTE must be invalidated
-     * before it is changed. That matters only to page table hooks. A design that never asks for the level behaves the
-     * same on all CPUs, so testing it on the strictest CPUs suffices.
+     * before it is changed, and in whether hardware sets the dirty state. That matters only to page table hooks. If a
+     * design never asks for the level, testing it at the strictest level suffices.
      */
     @Override
     public List<Cpu> cpus() {

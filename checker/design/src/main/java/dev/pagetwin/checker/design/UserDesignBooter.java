@@ -35,7 +35,7 @@ record UserDesignBooter(
      *
      * @param bounds the size and configuration of the modelled machine
      * @param recorder records each call of a hook; null to record nothing
-     * @throws BadInput if the design's constructor fails, or if a hook fails while the kernel boots
+     * @throws BadInput if the design's constructor fails, a hook fails at boot, or a test has set a static field
      * @throws RuntimeException if pagetwin's own code fails
      */
     Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {

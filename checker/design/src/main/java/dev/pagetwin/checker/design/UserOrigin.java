@@ -86,8 +86,8 @@ final class UserOrigin implements DesignOrigin {
     }
 
     /**
-     * Called if the user's design has the same name as a design that is built into pagetwin. Returns another name to
-     * write in a counterexample, so that a replay does not pick the built-in design.
+     * Called if the user's design has the same name as one of pagetwin's built-in or sample designs. Returns another
+     * name to write in a counterexample, so that a replay does not pick that design.
      */
     @Override
     public String resolveNameClash(String name) {

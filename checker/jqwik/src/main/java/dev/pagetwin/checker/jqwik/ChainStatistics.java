@@ -52,7 +52,7 @@ final class ChainStatistics {
 
     private final List<String> presetOfEachRun = new ArrayList<>();
 
-    /** The warnings for a PASS that a run has found a bug, and that the test has caught the error. */
+    /** The warnings that a PASS prints if a run has found a bug, but the test has caught the error. */
     private final Set<String> caughtBugWarnings = new LinkedHashSet<>();
 
     /** What a PASS lists after "not tested:". */
@@ -155,7 +155,7 @@ final class ChainStatistics {
             caughtBugWarnings.add("the " + wordForRun + "s found a bug, which the test catches");
         } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
             // A run should end by reading back and freeing all pages. Here some pages are left, because the user has
-            // excluded operations that are needed to free them.
+            // excluded operations that are needed to free them, or the run has reached its step limit.
             addUntested("reading back and freeing some pages, which the restrictions prevent");
         }
     }

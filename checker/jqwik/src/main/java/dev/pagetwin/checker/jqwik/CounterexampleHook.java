@@ -106,14 +106,14 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return result.mapToFailed(String.join(System.lineSeparator(), message));
     }
 
-    /** Replaces the error of a divergence by a report with a counterexample. Other errors stay as they are. */
+    /** Replaces a divergence or an {@link UnshrunkFailure} by a report with a counterexample. Keeps other errors. */
     private static PropertyExecutionResult improveFailure(
             PropertyExecutionResult result, PropertyLifecycleContext context, ChainStatistics statistics) {
         Throwable thrown = result.throwable().orElse(null);
         if (thrown == null) {
             return result;
         }
-        // pagetwin has already tried to shorten this failure, without success. Report it as it is.
+        // This failure, such as a hang or a crash at boot, cannot be shrunk. Report it with all its steps.
         if (thrown instanceof UnshrunkFailure failure) {
             return result.mapToFailed(new JunitCheck(context.label(), statistics.reportDirectory()).errorOf(failure));
         }

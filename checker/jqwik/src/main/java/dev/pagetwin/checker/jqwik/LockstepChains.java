@@ -49,7 +49,7 @@ import org.apiguardian.api.API;
  * <p>For each chain, jqwik draws a <em>preset</em>, which is a named size of the modelled machine with a set of
  * operations. Then it draws up to 80 actions and their arguments. A kernel call, such as "swap out", consists of
  * several atomic <em>steps</em>. Each step is an operation, such as {@code reclaim.unmap}, with arguments. An action is
- * either a whole call or a single step. After a single step the call is unfinished, so the next actions race with it.
+ * a whole call, or only one or a few of its steps. If it leaves the call unfinished, the next actions race with it.
  * {@link ActionChain#run} ends by reading back and freeing all pages.
  *
  * <p>The machines are far smaller than real ones. {@link LockstepContract} adds tests on machines of real size, replays
@@ -200,7 +200,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      *
      * @param names operations such as {@code reclaim.unmap}, or kernel paths such as {@code reclaim}. A path stands for
      *     all operations that belong to it
-     * @throws BadInput if a name is unknown, or none of the presets has it
+     * @throws BadInput if a name is unknown, or the presets and earlier restrictions allow none of its steps
      */
     public LockstepChains only(String... names) {
         for (String name : names) {
@@ -253,9 +253,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Makes the property fail if an operation never took effect, or if no chain ran in a preset that you have named.
-     * Without this option, the property only demands that at least one step took effect. All chains of a property count
-     * together.
+     * Makes the property fail if an allowed operation never took effect, or if no chain ran in a preset that you have
+     * named. Without this option, one operation and one preset are enough. All chains of a property count together.
      */
     public LockstepChains withFullCoverage() {
         LockstepChains copy = copy();
@@ -271,7 +270,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      *
      * @param weight how often jqwik picks the action, relative to the other actions. For comparison, a single step has
      *     the weight 30, and "swap out" has the weight 10
-     * @throws BadInput if the weight is not positive
+     * @throws BadInput if the weight is not positive, or the action is neither dependent nor independent
      */
     public LockstepChains withAction(int weight, Action<Twin> action) {
         if (weight < 1) {
@@ -302,7 +301,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Writes the counterexample and its HTML report to this directory; the default is {@code target/pagetwin}. */
+    /**
+     * Writes the counterexample and its HTML report to this directory. The default is {@code target/pagetwin}, or
+     * {@code build/pagetwin} under Gradle.
+     */
     public LockstepChains reportingTo(Path directory) {
         LockstepChains copy = copy();
         copy.reports = directory;

@@ -139,7 +139,7 @@ public abstract class LockstepContract {
 
     /**
      * The design has none of the seeded bugs. A seeded bug is a known mistake that pagetwin keeps in a faulty
-     * variant of its own code. This test replays the counterexample of each such bug on your design. Each
+     * variant of its own code. This test replays each such bug's counterexample that applies to your design. Each
      * counterexample needs its own preset, so nothing is run if {@link #presets} is not empty.
      *
      * @throws AssertionError if the design diverges
@@ -159,9 +159,9 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the random search of {@code pagetwin check}. The search includes machines of real size and
-     * exhaustive runs. jqwik supplies only the seed, and pagetwin generates the runs. The design may mark boolean
-     * methods with {@code @Sometimes}, and the test also fails if one of those never returns true.
+     * The design passes the random search of {@code pagetwin check}. Unless you name {@link #presets}, the search
+     * includes machines of real size and exhaustive runs. jqwik supplies only the seed, and pagetwin generates the
+     * runs. The test also fails if a method that the design marks with {@code @Sometimes} never returns true.
      *
      * @throws AssertionError if the design diverges
      */

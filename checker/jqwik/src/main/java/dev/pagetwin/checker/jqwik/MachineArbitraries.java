@@ -29,7 +29,7 @@ import net.jqwik.api.Tuple.Tuple2;
  * </ol>
  *
  * <p>A <em>wide</em> variant has more addresses, frames and swap slots, to make room for calls on whole ranges of pages
- * ({@link RangeActions}). The test's other actions still use only the preset's original few addresses and frames, so
+ * ({@link RangeActions}). Randomly drawn single steps still use only the preset's few addresses and frames, so
  * that they often touch the same page.
  */
 final class MachineArbitraries {
@@ -110,7 +110,7 @@ final class MachineArbitraries {
                 .as((granules, profile) -> preset.withBounds(widened(preset.bounds(), granules, profile)));
     }
 
-    /** Draws a kernel configuration. {@code design.profile} replaces it by the closest that the design supports. */
+    /** Draws a kernel configuration, and replaces it by the closest that the design supports. */
     private static Arbitrary<Profile> profiles(Design design) {
         Arbitrary<SaveAt> whenTagsAreSaved =
                 Arbitraries.frequency(Tuple.of(3, SaveAt.WRITEBACK), Tuple.of(1, SaveAt.UNMAP));

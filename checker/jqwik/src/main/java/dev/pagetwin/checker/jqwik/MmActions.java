@@ -134,7 +134,7 @@ final class MmActions {
         return twin -> drawOrSkip(arbitraries.rejectedOps(twin.machine(), RejectionRanks.FORBIDDEN), this::tryStep);
     }
 
-    /** Tries a step that the specification rejects because the step must wait for another task. */
+    /** Tries a step that the specification rejects, typically because other work, such as a split, must come first. */
     private Action.Dependent<Twin> stepThatMustWait() {
         return twin -> drawOrSkip(arbitraries.rejectedOps(twin.machine(), RejectionRanks.CONTENDED), this::tryStep);
     }

@@ -78,7 +78,7 @@ final class MmArbitraries {
 
     /**
      * Draws an operation that the specification rejects. {@link RejectionRanks#rank} rates how much a rejection is
-     * worth testing: a missing process rates low, and a lock that another task holds rates high.
+     * worth testing: a missing process rates low, and a writeback in progress rates high.
      */
     Optional<Arbitrary<Op>> rejectedOps(Machine m, int minRank) {
         return operations.matching(op -> RejectionRanks.rank(op.guard(m)) >= minRank);

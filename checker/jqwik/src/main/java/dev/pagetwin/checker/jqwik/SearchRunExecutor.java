@@ -54,7 +54,7 @@ record SearchRunExecutor(Predicate<Op> allowed, int maxSteps, Path reports) {
 
     /** Executes one run, and counts its steps in the statistics. Throws a {@link DivergenceError} if the run fails. */
     private void executeRun(PlannedRun planned, ChainStatistics statistics) {
-        RunObserver stepCounter = statistics.recordRunStart(/* runUnit= */ "run", planned.design(), planned.preset());
+        RunObserver stepCounter = statistics.recordRunStart(/* word= */ "run", planned.design(), planned.preset());
         LiveRun run = new LiveRun(planned.boot(stepCounter))
                 .restrictedTo(allowed)
                 .limitedTo(Math.min(maxSteps, planned.maxSteps()));

@@ -76,7 +76,7 @@ public final class SeedHook implements AroundPropertyHook {
         return PropagationMode.ALL_DESCENDANTS;
     }
 
-    /** Runs inside all other hooks, so that none of them sees the run with no tries. */
+    /** Runs inside the other hooks, except {@link ShrinkingHook}, so that they do not see the run with no tries. */
     @Override
     public int aroundPropertyProximity() {
         return 1000;

@@ -40,8 +40,8 @@ import net.jqwik.api.state.ActionChainArbitrary;
  */
 record TestSetup(LockstepChains settings) {
     /**
-     * The percentage of chains that run on a wide machine, if their preset permits that. A wide machine is enlarged, to
-     * have room for calls on whole ranges of pages.
+     * The percentage of chains that run on a wide machine, if the preset and {@link #allowsCallsOnRanges} permit that.
+     * A wide machine is enlarged, to have room for calls on whole ranges of pages.
      */
     private static final int PERCENT_WIDE = 40;
 

@@ -16,7 +16,7 @@ sealed interface TryFailure {
     /**
      * The implementation and the specification disagree.
      *
-     * @param identity the kind of disagreement, and the invariants that are broken
+     * @param identity the kind of disagreement, the first broken invariant, and for a crash the exception's type
      * @param inCleanup whether the disagreement shows only in the cleanup, which frees every page at the end of a
      *     chain. Suppose that a munmap leaks memory. If jqwik removes the munmap, the cleanup frees the page and shows
      *     the same leak. This flag makes that a different failure, so the munmap stays in the chain

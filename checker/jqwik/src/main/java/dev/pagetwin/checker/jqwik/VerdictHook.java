@@ -19,7 +19,8 @@ import org.apiguardian.api.API;
  *
  * <ul>
  *   <li>the long tables of statistics, unless the test asks for them;
- *   <li>the report on the property's result, if pagetwin has already printed that result.
+ *   <li>the report on the property's result, if pagetwin shows that result itself and the property has no parameter
+ *       besides one chain or seed.
  * </ul>
  *
  * <p>jqwik loads this class as a service, so a test need not name it.

@@ -12,7 +12,7 @@ import java.util.List;
  * no tag storage to copy them to.
  *
  * @param handling what the copy then does with the tags
- * @param answer the result of an exhaustive search
+ * @param answer the result of a replay or of an exhaustive search
  */
 public record CopyRace(String handling, Answer answer) {
     /** The question, as the review prints it. */

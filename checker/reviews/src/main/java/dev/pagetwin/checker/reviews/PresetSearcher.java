@@ -86,9 +86,9 @@ final class PresetSearcher {
 
     /** The settings for an exhaustive search of a design in a preset. */
     private static ExplorationSettings searchSettings(Design design, String presetName) {
-        // A "profile" says when tags are saved and zeroed. The design decides that, and not the preset.
+        // A "profile" says when tags are saved and zeroed. A design may override the preset's profile.
         Preset preset = DesignPresets.withProfileOfDesign(Presets.get(presetName), design);
-        // With symmetry, the search treats states as equal if they differ only in their numbering. That is valid only
+        // With symmetry, the search treats states as equal if they differ only in their numbering. That is safe
         // if the design keeps no other state than the saved tags of each swap slot.
         return ExplorationSettings.wholePreset(preset, design, /* symmetry= */ design.addsOnlyTagsPerSlot());
     }

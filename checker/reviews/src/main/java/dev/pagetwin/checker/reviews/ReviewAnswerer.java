@@ -116,8 +116,9 @@ public final class ReviewAnswerer {
     }
 
     /**
-     * The known bug that a question uncovers, or null if there is none. A bug names the design to check, which is the
-     * posted series. To check a proposed fix instead, this method returns a copy of the bug that names the fix.
+     * The known bug that a question uncovers, or null if there is none. A bug names the design to check: the posted
+     * series, or a variant of it. To check a proposed fix instead, this method returns a copy of the bug that names the
+     * fix.
      */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();

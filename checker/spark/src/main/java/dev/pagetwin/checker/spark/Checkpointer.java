@@ -8,10 +8,11 @@ import org.apache.spark.api.java.JavaRDD;
  * Decides what a {@link SparkSearch} checkpoints, so that Spark need not recompute the whole search when an executor
  * fails. The search is breadth first, and each depth is a <em>level</em>. A level produces two RDDs. The parent links,
  * which say from which state each new state was reached, are checkpointed at every level. The {@link Slice}s, which
- * hold the states, are large, and so are checkpointed only now and then.
+ * hold the states, are large, and so are checkpointed only now and then. Without a checkpoint directory, only the
+ * lineage of the slices is cut.
  */
 final class Checkpointer {
-    /** The time between two checkpoints of the slices is at least this many times the duration of the last one. */
+    /** If a level that checkpoints the slices takes time t, the next such level waits at least this factor times t. */
     private static final int INTERVAL_FACTOR = 5;
 
     /** Whether there is a checkpoint directory. Without one, the executors must run in the driver's process. */

@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>pagetwin rewrites the design's bytecode so that it reports its locking to the static methods of this class. These
  * methods find the current {@code JavaLocks} in a thread-local variable, which {@link #runGuarded} sets for the length
- * of one step of a test. Between steps, the static methods do nothing. The checker may call the design then, but only
- * to inspect it, and the rules do not apply to such calls.
+ * of one step of a test. Outside a step, the static methods do nothing. So the rules do not apply while the kernel
+ * boots, or while the checker inspects the design.
  *
  * <p>There are two kinds of lock: explicit locks from {@code java.util.concurrent}, and the monitors of
  * {@code synchronized}. The design reports when it enters a monitor, but not when it exits. Instead, this class asks
@@ -160,7 +160,7 @@ public final class JavaLocks implements StepGuard {
             locks.dropExitedMonitors();
             // Monitors are reentrant, so only the first entry counts.
             if (!locks.rules.holds(key)) {
-                locks.acquire(new LockAcquisition(key, place, /* shared= */ false), /* canBlock= */ true);
+                locks.acquire(new LockAcquisition(key, place, /* shared= */ false), /* waits= */ true);
             }
         }
     }

@@ -33,7 +33,7 @@ import org.objectweb.asm.Handle;
  * The guards for the JDK methods whose effect differs from run to run: random numbers, clocks, threads and input. A
  * guard is code that runs in place of such a method. A design (the implementation under test) must be deterministic, or
  * its counterexamples would not replay. So the first such call ends the test without a verdict, and the message says
- * what to use instead.
+ * what to use instead. As an exception, a library's static initialiser may read the system clock.
  */
 final class NondeterminismGuards {
     // The remedies: what the design should use instead. Each text completes the message "it uses X, and needs ...".

@@ -29,7 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>Without a timeout, the call is reported as a hang.
- *   <li>With a timeout, it times out at once. A sleep likewise returns at once.
+ *   <li>With a timeout, it times out at once. A sleep likewise returns at once. But a wait or sleep of more than
+ *       {@link #HUNG_SECONDS} is reported as a hang too.
  * </ul>
  *
  * <p>In the tables below, each guard has a type and a regular expression for its methods. The expression matches a
@@ -126,7 +127,7 @@ final class WaitGuards {
         return phaser.isTerminated() || phaser.getPhase() != awaitedPhase;
     }
 
-    /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */
+    /** Handles a call that would block: times out at once if it has a short timeout, and else reports a hang. */
     static @Nullable Object hangOrTimeOut(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
             throw HangDetector.abortAsHang();

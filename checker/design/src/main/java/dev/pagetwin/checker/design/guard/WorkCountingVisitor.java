@@ -14,7 +14,7 @@ import org.objectweb.asm.Type;
  *
  * <ul>
  *   <li>Each backward jump and each return counts once, which ends endless loops and runaway recursion.
- *   <li>Each new array counts by its length.
+ *   <li>A new one-dimensional array counts by its length, unless it is small.
  * </ul>
  *
  * <p>Each catch block also gets a call of {@link CallGuards#beforeCatch}, so that the design cannot swallow a fatal

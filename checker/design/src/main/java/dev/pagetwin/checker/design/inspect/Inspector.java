@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       free them again. From these it learns the {@link LeakRule}: how many Java objects may remain in each field once
  *       swap is empty.
  *   <li>{@link #attach} wraps the design of each booted kernel in an {@link InspectedDesign}, which applies that rule.
- *   <li>After all runs, the other public methods supply the text of the result. {@link #notes} and
+ *   <li>After all runs, the inspector supplies the text of the result. {@link #notes} and
  *       {@link #minorUntestedParts} accompany a PASS, whereas any {@link #untestedParts} prevent a PASS.
  * </ol>
  */
@@ -57,7 +57,7 @@ public final class Inspector {
      * Inspects a design, which takes up to a few seconds.
      *
      * @param designFactory creates an instance
-     * @param loadedClasses a live view of the user's classes that are loaded
+     * @param loadedClasses a live view of the loaded classes of the design and of its libraries
      * @param learnsLeaks whether to learn the leak rule, which runs the design on many swap-outs
      * @param triesLocks whether the design uses trylocks. If so, some trials make them fail
      * @param leakCheck the analysis of the bytecode of the design's {@code leakedTags}

@@ -39,7 +39,7 @@ record LeakRule(
 
     /**
      * Reports each field of the design that holds leaked objects now. Does nothing while a swap slot is in use or a
-     * folio is isolated, since the design may then still need its saved tags.
+     * folio is locked, since the design may then still need its saved tags.
      *
      * @param trylockHasFailed whether a trylock of the design has failed in this run. The design may then have deferred
      *     its frees, so some limits do not apply
@@ -71,7 +71,7 @@ record LeakRule(
         }
     }
 
-    /** Whether a swap slot is in use, or a folio is isolated for reclaim or migration. */
+    /** Whether a swap slot is in use, or a folio is locked, as it is during reclaim and migration. */
     private static boolean mayNeedSavedTags(Kernel kernel) {
         return kernel.tagAccess().buffers().mayNeedSavedTags();
     }

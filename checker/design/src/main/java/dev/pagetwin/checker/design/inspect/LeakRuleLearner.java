@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 
 /**
  * Learns the {@link LeakRule} of a design (the implementation under test): how many Java objects may remain in its
- * fields once swap is empty. On the small machines of a test, with two swap slots, a leak looks the same as a small
+ * fields once swap is empty. On the small machines of a test, with a few swap slots, a leak looks the same as a small
  * pool. So the limits are learnt beforehand, on a machine with hundreds of slots:
  *
  * <ol>

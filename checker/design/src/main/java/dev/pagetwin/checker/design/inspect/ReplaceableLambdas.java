@@ -14,8 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finds static fields in which a JUnit test could replace a lambda, such as {@code static IntSupplier limit = () -> 4}.
- * {@link TestStaticsCheck} refuses such a field, since it could not tell whether the test has changed it: it compares
- * hashes, and all lambdas that are written in one class have the same {@link PortableHash}.
+ * {@link TestStaticsCheck} refuses such a field of the user's own classes, since it could not tell whether the test has
+ * changed it: it compares hashes, and different lambdas of one class can have the same {@link PortableHash}.
  */
 final class ReplaceableLambdas {
     private ReplaceableLambdas() {}

@@ -142,7 +142,8 @@ final class SettableStatics {
     }
 
     /**
-     * Whether the class is {@code String}, a boxed primitive, or a class outside the JDK whose fields are all final.
+     * Whether the class is {@code String}, a boxed primitive, or a class outside the JDK that is no container and whose
+     * fields are all final.
      */
     private static boolean isImmutable(Class<?> type) {
         if (ReflectedClasses.isJdk(type)) {

@@ -28,7 +28,7 @@ final class StaticStateCheck {
     /** The hash of each static field's contents when its class was first seen. */
     private final Map<Field, Long> initialHashes = new LinkedHashMap<>();
 
-    /** @param loadedClasses the user's classes. This is a live view, since the design may load more at any time */
+    /** @param loadedClasses a live view of the design's and its libraries' classes, since more may load at any time */
     StaticStateCheck(Collection<Class<?>> loadedClasses) {
         this.loadedClasses = loadedClasses;
     }

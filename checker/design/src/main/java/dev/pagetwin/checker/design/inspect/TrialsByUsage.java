@@ -77,7 +77,7 @@ final class TrialsByUsage {
 
     /**
      * The limit for a place that leaks in some trials. Besides the leaked objects, the place may hold a pool of spare
-     * objects, which is allowed. A trial that does not leak leaves only that pool behind. For example, if two such
+     * objects, which is allowed. A trial that frees its objects leaves only that pool behind. For example, if two such
      * trials end with 8 and 10 objects, the pool is taken to have 8.
      */
     private int poolSize() {

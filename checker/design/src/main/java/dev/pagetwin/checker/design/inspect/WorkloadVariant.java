@@ -14,12 +14,12 @@ import java.util.Set;
  * @param tags the pattern of the tags of each page
  * @param granules the number of tags of a page
  * @param failingTrylock which of the design's trylock calls fails during a page's release, as if another CPU held the
- *     lock: 1 for the first call, 2 for the second, or {@link #NO_FAILING_TRYLOCK}. This affects only the pages at even
- *     addresses
+ *     lock: 1 for the first call, 2 for the second and so on, or {@link #NO_FAILING_TRYLOCK}. This affects only the
+ *     pages at even addresses
  * @param stride the distance between the slots of two consecutive pages, and between their addresses
  */
 record WorkloadVariant(boolean shmem, ReleasePath path, TagPattern tags, int granules, int failingTrylock, int stride) {
-    /** The granules of a page in the small machines that searches use. A granule is the memory that one tag covers. */
+    /** The granules of a small page, as on many test machines. A granule is the memory that one tag covers. */
     static final int SMALL_PAGE_GRANULES = 4;
 
     /** The tag granules of a real 4 KiB page. */
@@ -88,7 +88,7 @@ record WorkloadVariant(boolean shmem, ReleasePath path, TagPattern tags, int gra
         for (ReleasePath path : ReleasePath.values()) {
             variants.add(incompressible(path, NO_FAILING_TRYLOCK, /* stride= */ 1));
         }
-        // With gaps between the pages, a design cannot store the tags of several slots in one object.
+        // With gaps between the pages, a design cannot merge consecutive slots into one extent.
         variants.add(incompressible(ReleasePath.ZAP, NO_FAILING_TRYLOCK, /* stride= */ 2));
         if (triesLocks) {
             for (int failingTrylock = 1; failingTrylock <= BusyLock.MOST_TRYLOCKS; failingTrylock++) {

@@ -24,8 +24,8 @@ import org.objectweb.asm.Type;
  *       state;
  *   <li>static initialisers, and the hooks {@code savesAtUnmap} and {@code scrubs}, which return fixed settings. This
  *       code may run only once, before the test begins;
- *   <li>the design's constructors if it has several, since a test uses only one of them;
- *   <li>methods of a superclass that the design overrides;
+ *   <li>the design's public constructors if it has several, since a test uses only one of them;
+ *   <li>methods of a superclass that the design overrides, unless it calls them with {@code super};
  *   <li>the code that builds the message of a failed assertion;
  *   <li>any method that only exempt code calls.
  * </ul>
@@ -100,7 +100,7 @@ final class TestableMethods {
         return code.resolve(design, method.signature()).noneMatch(method::equals);
     }
 
-    /** All static initialisers, and the design's constructors if it has several. */
+    /** All static initialisers, and the design's public constructors if it has several. */
     private List<DesignMethod> exemptInitialisers() {
         List<DesignMethod> constructors = code.publicConstructors(design);
         Stream<DesignMethod> alternativeConstructors = constructors.size() > 1 ? constructors.stream() : Stream.empty();

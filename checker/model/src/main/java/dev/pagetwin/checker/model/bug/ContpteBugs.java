@@ -144,7 +144,7 @@ final class ContpteBugs {
                         @Override
                         protected void unfoldLastBlock(int mm, int va, int count) {}
                     }),
-            // A range longer than a contpte block is assumed to cover whole blocks.
+            // A range at least as long as a contpte block is assumed to cover whole blocks.
             contpteBug("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
                     .replacingPageTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

@@ -140,7 +140,7 @@ final class SaveBugs {
                             }
                         }
 
-                        // This would free all saved tags of the device, and so hide the leak.
+                        // The correct method would free all saved tags of the device, and so hide the leak.
                         @Override
                         protected void invalidateArea(int device) {}
                     }));

@@ -87,7 +87,7 @@ public final class ArgumentValues {
 
     /**
      * Whether the argument accepts the values of {@link #FAIL_NTH}. Only {@code tagalloc} does, which says whether the
-     * allocations for saving tags fail. No other step can allocate several times.
+     * allocations for saving tags fail. The other allocation arguments each stand for one allocation.
      */
     private boolean acceptsFailNth() {
         return arg.name().equals("tagalloc");

@@ -147,7 +147,7 @@ public final class CexPrinter {
         String args = OpText.args(step.op());
         String result = "= " + step.result().text();
         String row = numberAndName + pad(args, ARGUMENTS_WIDTH) + "  " + result;
-        // A row that is too wide gets its result on a line of its own. If it has no arguments, it is only unpadded.
+        // A row that is too wide gets its result on a line of its own. Without arguments, it drops the padding.
         if (row.length() <= CexLimits.WRAP_WIDTH) {
             printLine(row);
         } else if (args.isEmpty()) {

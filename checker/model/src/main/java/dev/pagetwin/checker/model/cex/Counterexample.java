@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     design fails
  * @param preset the named configuration that the bounds came from; only for information
  * @param bounds the sizes and settings of the modelled machine
- * @param compare what is compared after each step: the whole state, or only the results
+ * @param compare how strictly the design is compared with the specification after each step
  * @param minimal the number of steps, and what is known about whether a shorter counterexample exists
  * @param source the search that found it
  * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
@@ -205,7 +205,7 @@ public record Counterexample(
     }
 
     /**
-     * A copy with a generated id that differs for each machine and list of steps, such as {@code mte-unuse-3af631fe}.
+     * A copy with a generated id that ends in a digest of the machine and steps, such as {@code mte-unuse-3af631fe}.
      */
     public Counterexample withIdFromSteps() {
         return withIdAndTitle(CounterexampleNames.generateId(this), title);

@@ -27,7 +27,7 @@ final class CounterexampleNames {
 
     /**
      * Returns an id that consists of the design, the failing operation, and a digest of the machine and the steps, such
-     * as {@code mte-unuse-3af631fe}. Two different counterexamples thus never get the same file name.
+     * as {@code mte-unuse-3af631fe}. Different runs thus almost certainly get different file names.
      */
     static String generateId(Counterexample cex) {
         String digest = Digest.of(

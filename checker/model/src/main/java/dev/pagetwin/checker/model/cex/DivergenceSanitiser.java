@@ -28,7 +28,7 @@ public final class DivergenceSanitiser {
         // A difference may list all memory tags of a page, of which only a few differ. Those few would be hard to find,
         // or be cut off, so the brief form of the difference is used instead.
         Difference shown = difference.hidesAmongEqualTags() ? difference.brief() : difference;
-        // Read the columns as the file's parser does, so that a counterexample is the same before and after saving.
+        // Make each column fit the file format, so that a counterexample is the same before and after saving.
         return new Difference(
                 sanitiseColumn(shown.path(), CexLimits.MAX_PATH_LENGTH),
                 sanitiseColumn(shown.spec(), CexLimits.MAX_DIFFERENCE_VALUE_LENGTH),

@@ -56,8 +56,8 @@ public final class MimeDecoder {
     }
 
     /**
-     * The code that needs mime4j. Only the command-line tool has that library on its class path. As this is a separate
-     * class, the outer class still loads without the library.
+     * The code that needs mime4j. That library is optional, and may be missing from the class path. As this is a
+     * separate class, the outer class still loads without the library.
      */
     private static final class Mails {
         private final String file;

@@ -18,7 +18,7 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         SHORTEST("shortest possible"),
         /** Removing any single step makes the failure disappear. */
         ONE_MINIMAL("no step can be dropped"),
-        /** Shrinking stopped early. */
+        /** Shrinking stopped early, or was not tried. */
         UNFINISHED("the minimiser ran out of budget"),
         /** The steps are as the user chose them, and need not all matter. */
         BY_HAND("chosen by hand");

@@ -25,7 +25,7 @@ import java.util.Objects;
  * <ol>
  *   <li>On the buggy design, the steps give the recorded results, divergence and harm.
  *   <li>On the <em>reference</em> design, which has no bug, the steps pass.
- *   <li>The counterexample is minimal: without any one step, the failure is gone.
+ *   <li>The counterexample is minimal: without any one step, the failure is gone. Hand-chosen steps are exempt.
  * </ol>
  *
  * <p>Each mismatch is a <em>finding</em>, a sentence for the user. {@link Reproduction} is a more lenient test.
@@ -45,8 +45,8 @@ public final class Replay {
     }
 
     /**
-     * Runs the three checks, and returns the findings. For check 3, a shorter run still fails if it gets the recorded
-     * kind of failure, and violates the recorded properties.
+     * Runs the three checks, and returns the findings. For check 3, a shorter run still fails if it has the recorded
+     * {@link FailureIdentity}, and violates all the recorded properties.
      *
      * @param buggy the design that should fail
      * @param reference the design that should pass
@@ -152,7 +152,7 @@ public final class Replay {
         reportIfDifferent(
                 "the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
         if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
-            // A file that was written by hand need not be minimal.
+            // Steps that were chosen by hand need not be minimal.
             return;
         }
         for (int i = 0; i < cex.steps().size(); i++) {

@@ -74,7 +74,7 @@ public final class ReplayCost {
 
     /**
      * The cost of a {@link Replay}, in tag comparisons. For n steps, it makes two full runs, and n runs that each leave
-     * out one step. That is {@code 2n + n(n - 1) = n(n + 1)} steps in all.
+     * out one step. That is {@code 2n + n(n - 1) = n(n + 1)} steps in all. The check of the harm is not counted.
      */
     public static long costOfReplay(Counterexample cex) {
         long steps = cex.steps().size();

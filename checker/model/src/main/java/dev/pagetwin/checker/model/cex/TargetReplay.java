@@ -42,7 +42,7 @@ public record TargetReplay(
         // A profile is a swap configuration. The design picks the one closest to the file's that it supports.
         Bounds bounds =
                 cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
-        // Only PROGRESS detects a call that cannot finish, or a leak. If the file records such a failure, keep it.
+        // Only PROGRESS checks after each step that calls can finish and memory can be freed. Keep it if recorded.
         Compare effectiveCompare = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
         LiveRun run;
         try {
@@ -79,8 +79,8 @@ public record TargetReplay(
 
     /**
      * Says why a passing run does not count as a passed test, or returns null if it counts. The run counts only if each
-     * step had the result that the file records. Otherwise, for example if a step was rejected, the run never reached
-     * the situation that the file tests.
+     * step up to the file's divergence had the recorded result. Otherwise, for example if a step was rejected, the run
+     * never reached the situation that the file tests.
      */
     private static @Nullable String skipReasonOfPassingRun(Counterexample cex, LiveRun run) {
         List<Counterexample.Step> stepsTaken = Counterexample.stepsOf(run.recorded());

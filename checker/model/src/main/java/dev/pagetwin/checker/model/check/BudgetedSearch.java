@@ -116,7 +116,7 @@ final class BudgetedSearch {
     }
 
     /**
-     * Runs one extension, so that an unlucky seed or a slow host leaves nothing untested. If some <em>presets</em>
+     * Runs one extension, so that an unlucky seed or a slow host leaves nothing untested. If some tiny <em>presets</em>
      * (named machine configurations) enable an operation that never ran, the extension searches only those.
      */
     private @Nullable FailingRun extendForUntested() {

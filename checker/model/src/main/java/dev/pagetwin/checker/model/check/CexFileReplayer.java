@@ -197,7 +197,7 @@ public final class CexFileReplayer {
         return seededBugs.notReproduced();
     }
 
-    /** One error message per file that could not be read. */
+    /** The lines of the error messages for the files that could not be read or run. */
     List<String> readErrors() {
         return readErrors;
     }

@@ -88,8 +88,8 @@ public record DesignTarget(
     }
 
     /**
-     * Whether two failures are of the same kind. Only the first broken property must be the same, since a newer version
-     * of pagetwin may find that the same steps break further properties.
+     * Whether two failures are of the same kind. Only the first recorded property must still be broken, since a newer
+     * version of pagetwin may find that the same steps break further properties.
      */
     private static boolean failsAsRecorded(@Nullable Divergence found, Divergence recorded) {
         List<String> firstBroken = recorded.broken().stream().limit(1).toList();
@@ -100,7 +100,7 @@ public record DesignTarget(
      * Returns the given design or, if that is null, the design that the file names. Returns null if the file names an
      * unknown design.
      *
-     * @throws BadInput if a design is given for a seeded bug's counterexample
+     * @throws BadInput if a design is given for a seeded bug's file, or the file's parameters do not fit the design
      */
     public static @Nullable Design designToRun(Counterexample cex, @Nullable Design given) {
         String bugId = cex.bug();

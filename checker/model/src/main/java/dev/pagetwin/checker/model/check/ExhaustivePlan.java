@@ -31,7 +31,7 @@ record ExhaustivePlan(ExhaustiveCheck check) {
         return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
     }
 
-    /** The searches to run: one for each selected preset that applies to the design. */
+    /** The searches to run: at least one for each selected preset that applies to the design. */
     List<ExplorationSettings> searches() {
         Design design = check.design();
         List<Preset> presets = DesignPresets.supportedBy(selectedPresets(), design);
@@ -69,8 +69,8 @@ record ExhaustivePlan(ExhaustiveCheck check) {
     }
 
     /**
-     * The preset with the design's rules for when tags are saved and zeroed. Unless a bug is wanted, the preset is also
-     * changed to test all four bits of a tag.
+     * The preset with the design's rules for when tags are saved and zeroed. Unless a bug is wanted or the design is
+     * the reference, a typical preset is also changed to test all four bits of a tag.
      */
     private Preset adaptedToDesign(Preset preset) {
         return check.wantedBug() == null

@@ -57,8 +57,8 @@ public final class FileResults {
     }
 
     /**
-     * Packs the results with a summary of what was and was not tested, and with the JSON report. If a test has failed
-     * unexpectedly, there is no summary and no JSON report.
+     * Packs the results with a summary of what was and was not tested, and with the designs' notes for the JSON
+     * report. If a test has failed unexpectedly, the summary and the notes are left out.
      *
      * @param tested what was tested, in words
      * @param conclusion the text of the last line

@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>Stages 3 and 4 run only in the self-test. They are skipped if the user has selected presets (named machine
- * configurations), or if the random tests have found a failure.
+ * configurations), or if the random tests have found a new failure.
  */
 public final class RandomCheck {
     // Where the stages begin on the progress bar.
@@ -75,7 +75,7 @@ public final class RandomCheck {
     /**
      * The options of {@code check} that apply only to a design that runs in this JVM, and not to a real kernel.
      *
-     * @param presets the names of the presets to test; if empty, all presets that exercise the design
+     * @param presets the names of the presets to test; if empty, the default presets of random tests
      * @param counterexamples the directory of the user's files to replay, or null
      * @param remote the cluster to search on, or null
      */
@@ -214,7 +214,7 @@ public final class RandomCheck {
 
     /**
      * Replays the counterexample files in the user's directory. Without a directory, the self-test replays pagetwin's
-     * own files. A file that names a seeded bug must reproduce it, and any other file must pass.
+     * own files. In the self-test, a file that names a seeded bug must reproduce it. Any other file must pass.
      */
     private CexFileReplayer replayFiles() {
         Path directory = settings.counterexamples();

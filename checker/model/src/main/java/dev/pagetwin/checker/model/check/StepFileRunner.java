@@ -107,8 +107,8 @@ public final class StepFileRunner {
             notes.add("still in progress: " + String.join(", ", unfinished));
         }
 
-        // Unused frames start with the highest tag, to expose a design that forgets to clear a frame's tags. If the
-        // file stores that same tag, a leftover tag looks correct, so warn the user.
+        // Under a user's design, unused frames start with the highest tag, to expose a failure to clear their tags. If
+        // the file stores that same tag, a leftover tag looks correct, so warn the user.
         int staleTag = run.machine().bounds().tags() - 1;
         if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
             notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");

@@ -6,8 +6,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks into the code of a running design: which hooks it calls, what it prints, and which of its lines have run. Only
- * code that was instrumented while it was loaded can tell these things. The default methods tell nothing.
+ * Looks into the code of a running design: which of its hooks are called, what it prints, and which of its lines have
+ * run. Only code that was instrumented while it was loaded can tell these things. The default methods tell nothing.
  */
 public interface DesignProbe {
     /** The probe of a design that is not instrumented. */

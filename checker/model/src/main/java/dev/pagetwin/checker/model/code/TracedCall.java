@@ -97,8 +97,8 @@ public record TracedCall(
     }
 
     /**
-     * Whether the method is void. This also works for a hook that the design lacks: unless the hook is void, its
-     * default implementation has returned a value.
+     * Whether the method is void and has not thrown. This also works for a hook that the design lacks: unless the hook
+     * is void, its default implementation has returned a value.
      */
     public boolean returnsNothing() {
         return !operands.hasResult();

@@ -38,8 +38,8 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
     public static final Design REPAIRED = new AdiDesign("adi-repaired", AdiRepaired::new, Paths.REFERENCE);
 
     /**
-     * The design as merged, with the author's proposal from the review: try to clear PG_anon_exclusive before saving
-     * the tags, instead of afterwards. If saving the tags then fails, the flag stays cleared.
+     * {@link #POSTED} without its swap count leak, and with the author's proposal from the review: try to clear
+     * PG_anon_exclusive before saving the tags, instead of afterwards. If the save then fails, the flag stays cleared.
      */
     public static final Design CHECK_FIRST =
             new AdiDesign("adi-check-first", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {

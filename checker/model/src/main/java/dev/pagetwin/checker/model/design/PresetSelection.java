@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>a single preset, such as {@code tiny-swap};
- *   <li>a <em>family</em>, such as {@code tiny}, which is all presets that have this word before the dash;
+ *   <li>a <em>family</em>, such as {@code pairs}, or {@code tiny} for all presets whose names begin with that word;
  *   <li>a list of features, such as {@code swap+fork}.
  * </ul>
  */

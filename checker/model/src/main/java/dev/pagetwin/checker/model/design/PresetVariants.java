@@ -35,7 +35,7 @@ public final class PresetVariants {
 
     /**
      * The variants of a preset among which random runs choose. There is only one variant if the design is the
-     * reference, or if the preset is large or has no tags. Otherwise there are four:
+     * reference, or if the preset is not tiny or has no tags. Otherwise there are four:
      *
      * <ol>
      *   <li>All 16 tag values, and a few granules per page. This tests the order of the tags within a page.
@@ -89,7 +89,7 @@ public final class PresetVariants {
      * The variant of a preset for an exhaustive search. In a typical preset, a program stores tag 0 or 1 to the only
      * granule of a page. In the variant, a page has several granules, and a program stores tag 0 or 15 to the last
      * granule. That tests all four bits of a tag. There are still only two values to store, so the variant has no more
-     * states than the preset.
+     * states than the preset. Other presets, and all presets of the reference, get no such variant.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset adapted = DesignPresets.withProfileOfDesign(preset, design);

@@ -20,7 +20,7 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.function.Function;
 
 /**
- * pagetwin's reference design, {@link #MTE}: arm64 MTE as in current Linux. Other instances are variants with one part
+ * pagetwin's reference design, {@link #MTE}: arm64 MTE as in current Linux. Other instances are variants with parts
  * replaced, such as the seeded (deliberately planted) bugs. The static methods boot a model kernel, and all other
  * designs use them too.
  *

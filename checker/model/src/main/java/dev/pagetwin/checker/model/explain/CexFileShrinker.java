@@ -15,9 +15,9 @@ import java.util.Set;
 
 /**
  * Shrinks a counterexample that was read from a file, for the command {@code shrink}. The command first calls
- * {@link #shrink}. If the steps have changed, it then calls {@link #withRecomputedHarm}, because the file's
- * <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps. A counterexample's
- * {@link Impact} holds the harm, and any further steps that lead from the failure to the harm.
+ * {@link #shrink}, or searches exhaustively. If the steps have changed, it then calls {@link #withRecomputedHarm},
+ * because the file's <em>harm</em> (the effect that user space sees, such as lost tags) belongs to the old steps. A
+ * counterexample's {@link Impact} holds the harm, and any further steps that lead from the failure to the harm.
  */
 public final class CexFileShrinker {
     private CexFileShrinker() {}

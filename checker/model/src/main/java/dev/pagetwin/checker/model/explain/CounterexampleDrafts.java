@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Helper methods that turn a failing run of a <em>design</em> (the implementation under test) into a
- * {@link Counterexample}. For a failure of a random search, the callers use them in this order:
+ * {@link Counterexample}. For example, {@link SeededBugSearch} uses them in this order:
  *
  * <ol>
  *   <li>{@link #minimise} shrinks the steps.

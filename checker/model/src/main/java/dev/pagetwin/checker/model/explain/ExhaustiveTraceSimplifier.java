@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Turns the failing steps that an exhaustive search has found (its <em>trace</em>) into a {@link Counterexample}, for
- * the commands {@code explore} and {@code shrink --exhaustive}.
+ * commands such as {@code explore} and {@code shrink --exhaustive}.
  *
  * <p>The search is breadth first, so its trace is normally as short as possible already. This class only makes the
  * steps simpler: it looks for a trace with fewer distinct processes and pages, and with plainer arguments. It stays
@@ -42,7 +42,8 @@ public final class ExhaustiveTraceSimplifier {
      * @param compare what is compared after each step. {@code PROGRESS} means that the trace ends in a deadlock or a
      *     memory leak
      * @param bug the seeded (deliberately planted) bug that the search was looking for, or null
-     * @throws Unsupported if the trace does not fail when it is replayed from boot
+     * @throws RuntimeException if the trace does not fail when it is replayed from boot. For a user's design, the
+     *     exception is {@link Unsupported}
      */
     public static Counterexample toCounterexample(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
@@ -105,7 +106,7 @@ public final class ExhaustiveTraceSimplifier {
      * Simplifies a shortest run without changing its length. The result has the same failure, uses only the preset's
      * operations, and breaks the given properties.
      *
-     * @throws Unsupported if the run does not fail at its last step
+     * @throws RuntimeException from {@link Design#exceptionForUnrepeatedFailure}, unless the run fails at its last step
      */
     public static Run simplifyKeepingLength(
             Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {

@@ -113,7 +113,7 @@ final class HarmSearch {
     /**
      * Returns a preset with few operations, so that random steps are more likely to touch the damaged page. It has the
      * groups of operations that the counterexample uses, and those of {@link #SWAP_ROUND_TRIP}. An operation's group is
-     * its {@link OpKind#path}: {@code reclaim.unmap} belongs to the group {@code reclaim}.
+     * its {@link OpKind#codePath}: {@code reclaim.unmap} belongs to the group {@code reclaim}.
      */
     private Preset focusedPreset(Preset preset) {
         Set<String> groups =

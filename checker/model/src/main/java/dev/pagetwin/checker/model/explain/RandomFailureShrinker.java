@@ -118,8 +118,9 @@ public final class RandomFailureShrinker {
     }
 
     /**
-     * Like {@link #shrinkJqwikFailure}, for a test that a user has written. The shrunk run may use only the kinds of
-     * operation that occur in the failing run. If the shrinker brought in other kinds, it could end at a different bug.
+     * Like {@link #shrinkJqwikFailure}, for hand-written steps or a litmus test. The shrunk run may use only the kinds
+     * of operation that occur in the failing run. If the shrinker brought in other kinds, it could end at a different
+     * bug.
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */

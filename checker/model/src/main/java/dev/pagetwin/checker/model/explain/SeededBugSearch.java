@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs random tests until a seeded (deliberately planted) bug shows, and shrinks the failing run to a counterexample.
- * The command {@code hunt} does this for every seeded bug, to test the checker itself.
+ * The command {@code hunt} does this to test the checker itself.
  */
 public final class SeededBugSearch {
     private final long seed;
@@ -62,8 +62,8 @@ public final class SeededBugSearch {
                 CounterexampleDrafts.minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
         Counterexample draft =
                 CounterexampleDrafts.draftOf(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        // A second search extends the run until user space sees harm, such as a lost tag. It may take as many steps as
-        // the search for the bug has taken.
+        // A second search extends the run until user space sees harm, such as a lost tag. It gets the usual budget, or
+        // as many steps as the search for the bug has taken if that is more.
         long stepsForHarm = Math.max(CounterexampleDrafts.USUAL_STEPS_FOR_HARM, steps);
         Counterexample described =
                 CounterexampleDrafts.withHarmAndDescription(draft, bug.design(), preset, stepsForHarm, stop);

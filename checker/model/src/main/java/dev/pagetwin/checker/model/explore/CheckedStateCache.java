@@ -14,7 +14,8 @@ import dev.pagetwin.checker.model.explore.engine.Fingerprint;
  *       to compute, because it must not depend on the numbering of processes, frames and swap slots.
  * </ul>
  *
- * <p>So two states that differ only in using frame 0 or frame 1 have different fingerprints, but the same key.
+ * <p>So two states that differ only in using frame 0 or frame 1 have different fingerprints, but the same key. That
+ * holds only with symmetry reduction. Without it, the key is the fingerprint.
  *
  * <p>The engine's set of visited keys cannot replace this cache. A key is computed mostly from the specification's
  * state, so an implementation that has gone wrong could have the key of a visited state.

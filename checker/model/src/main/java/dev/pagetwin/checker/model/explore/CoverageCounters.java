@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  *       which it held.
  * </ol>
  *
- * <p>A counter about states grows by at most 1 per state. A counter about steps grows with each step: these are the
+ * <p>A counter about states grows by at most 1 per state. A counter about steps grows with each step, as for the
  * rejections, the monitors, and those invariants that speak about a step.
  */
 final class CoverageCounters {
@@ -69,7 +69,7 @@ final class CoverageCounters {
     /** Steps in which the design made a different choice than the reference implementation. */
     static final int STEPS_WITH_OTHER_CHOICE = FIRST_SINGLE + 3;
 
-    /** States for which the cheap {@link ProgressProof} did not apply, so that progress needed a search of its own. */
+    /** States whose progress got a search of its own, instead of the cheap {@link ProgressProof}. */
     static final int PROGRESS_SEARCHED = FIRST_SINGLE + 4;
 
     /** States in which that search for progress gave up at its limit. */
@@ -115,7 +115,7 @@ final class CoverageCounters {
         return List.copyOf(names);
     }
 
-    /** Given the values of all counters, returns those for preconditions, races and rejections, by counter name. */
+    /** Given the values of all counters, returns those before the single counters, by counter name. */
     static Map<String, Long> countsByName(List<Long> counters) {
         Map<String, Long> counts = new TreeMap<>();
         for (int i = 0; i < FIRST_SINGLE; i++) {

@@ -69,8 +69,8 @@ public record ExplorationResult(
     }
 
     /**
-     * The number of states whose progress needed a search of its own, because the cheap proof ({@link ProgressProof})
-     * did not apply to them.
+     * The number of states whose progress got a search of its own, because the cheap proof ({@link ProgressProof}) did
+     * not apply to them, or because the mode is {@link Compare#PROGRESS}.
      */
     public long statesWithProgressSearch() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);
@@ -101,7 +101,7 @@ public record ExplorationResult(
         return counter(CoverageCounters.STATES_AT_DEPTH_LIMIT);
     }
 
-    /** The number of failing steps that were ignored, because the search wants to find another kind of failure. */
+    /** The number of failures that were ignored, because the search wants to find another kind of failure. */
     public long ignoredFailures() {
         return counter(CoverageCounters.IGNORED_FAILURES);
     }
@@ -166,7 +166,7 @@ public record ExplorationResult(
     // ---- coverage, by name
 
     /**
-     * The counts for all preconditions, races and rejections in one map. The methods below explain these three groups.
+     * The counts for all preconditions, races and rejections, and for the monitors that ask for review, in one map.
      */
     public Map<String, Long> coverageCounts() {
         return CoverageCounters.countsByName(outcome.counters());

@@ -146,7 +146,7 @@ final class PairExpander extends MachineExpander {
         if (!alwaysChecksProgress && !progressProof.isProven()) {
             checkProgress(sink);
         }
-        // "Stuck" means that no step has changed the state. This is only a statistic, apart from the progress check.
+        // "Stuck" means that no step has changed the state. This is only a statistic, and no failure.
         if (judge.isStateStuck()) {
             sink.count(CoverageCounters.STUCK_STATES);
         }

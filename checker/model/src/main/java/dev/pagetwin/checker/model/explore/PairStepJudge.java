@@ -265,7 +265,7 @@ final class PairStepJudge {
             sink.count(CoverageCounters.STEPS_WITH_OTHER_CHOICE);
         }
         emitter.encode(step.outcome().machine(), kernel.currentSnapshot());
-        // The cache holds only states that the quick checks have accepted.
+        // Apart from the initial state, the cache holds only states that the quick checks have accepted.
         emitter.emitWithoutCaching(action, sink);
     }
 

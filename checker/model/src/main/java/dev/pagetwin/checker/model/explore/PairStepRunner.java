@@ -14,8 +14,8 @@ import dev.pagetwin.spec.op.SavesTags;
  * {@link Sink}. Every step starts from the <em>loaded</em> state, whose successors the search is computing.
  *
  * <p>The engine knows an operation only by its number, the {@code action}. Under the same number, this class also takes
- * <em>variants</em> of the operation: with each of its allocations failing in turn, and with a racing access of another
- * CPU.
+ * <em>variants</em> of the operation: with each of its allocations for saving tags failing in turn, and with a racing
+ * access of another CPU.
  */
 final class PairStepRunner {
     private final ActionTable actionTable;

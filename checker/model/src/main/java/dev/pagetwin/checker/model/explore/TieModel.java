@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The search visits every state of the larger model in one preset (a machine size and a set of enabled operations).
  * It requires two things: each operation has the same effect as some steps of the core, and each state keeps the
- * invariants of the core. The search also counts how often each step of the core was taken.
+ * invariants of the core. The search also counts how often each step of the core, or each sequence of steps, was taken.
  */
 public abstract class TieModel implements Model {
     /** The failure message for an operation that no steps of the core can match. */

@@ -22,7 +22,7 @@ public final class BusyLock {
 
     private final StepListener listener;
 
-    /** Counts down with each trylock of the step. The trylock that brings it to 0 finds its lock busy. */
+    /** Counts down with each trylock that could fail. The trylock that brings it to 0 finds its lock busy. */
     private int triesUntilRace;
 
     /** Counts down with each trylock of the busy lock. These trylocks fail as long as it is positive. */

@@ -13,8 +13,8 @@ public final class CaughtExceptions {
     private CaughtExceptions() {}
 
     /**
-     * Returns the failure behind something that a design's code has thrown. Every catch block around a design's code
-     * calls this first.
+     * Returns the failure behind something that a design's code has thrown. A catch block that handles a design's
+     * failure must call this first.
      *
      * @throws Unsupported if the design has met a limit of pagetwin
      * @throws OutOfMemoryError if the heap is full, since pagetwin itself may have filled it

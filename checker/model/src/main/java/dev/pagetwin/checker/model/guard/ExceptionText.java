@@ -7,7 +7,7 @@ package dev.pagetwin.checker.model.guard;
  * message. So the {@link #stableText} of such an exception is only its class name, which is the same in every run.
  */
 public final class ExceptionText {
-    /** Precedes the text of an exception that ends a progress check, which tests that all calls can finish. */
+    /** Precedes the text of an exception that ends a progress check, the search for deadlocks and leaks. */
     public static final String ABORTED_BY = "aborted by ";
 
     private ExceptionText() {}

@@ -10,8 +10,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each step of a test has a budget of work, which grows with the size of the modelled machine. The design's bytecode
  * is instrumented to call {@link #count} before each return and backward jump, which costs one unit of the budget. It
- * also calls {@link #allocate} before it creates an array. No clock is involved, so the verdict does not depend on the
- * speed or the load of the computer.
+ * also calls {@link #allocate} before it creates a one-dimensional array. No clock is involved, so the verdict does not
+ * depend on the speed or the load of the computer.
  *
  * <p>When the budget is used up, the detector throws. The design cannot swallow that exception: each further loop and
  * return throws it again, until pagetwin has {@linkplain CaughtExceptions#findRealFailure caught} it. Each thread has
@@ -37,7 +37,7 @@ public final class HangDetector {
 
     /**
      * The thread that has loaded this class. Its detector is in a static field, which is much faster to read than a
-     * thread-local variable. Most searches have only this thread.
+     * thread-local variable.
      */
     private static final Thread FIRST_THREAD = Thread.currentThread();
 

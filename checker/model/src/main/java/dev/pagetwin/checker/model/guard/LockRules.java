@@ -105,8 +105,8 @@ public final class LockRules {
     }
 
     /**
-     * @param describe names a lock and the line that took it, such as {@code poolLock at Pool.java:31}; called only for
-     *     a violation
+     * @param describe names a lock and the line that took it, such as {@code poolLock at Pool.java:31}; called only to
+     *     report a violation or a busy lock
      */
     public LockRules(Function<LockAcquisition, String> describe) {
         this.describe = describe;

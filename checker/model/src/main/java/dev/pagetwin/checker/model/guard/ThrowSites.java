@@ -36,9 +36,9 @@ public final class ThrowSites {
     /**
      * Where an exception was thrown.
      *
-     * @param location the file and line. The method is named too, except for an endless loop
+     * @param location the file and line. The method is named too, unless {@code isEndlessLoop}
      * @param inDesign whether the line is in a user's design
-     * @param isEndlessLoop whether the code did not throw by itself, but was aborted because it ran for too long
+     * @param isEndlessLoop whether the design was aborted by a {@link HangDetector.Hang}, as for running too long
      */
     public record ThrowSite(String location, String message, boolean inDesign, boolean isEndlessLoop) {
         /** The location and the message, in one line. */
@@ -57,7 +57,7 @@ public final class ThrowSites {
         ThrowSite site = inDesign != null ? inDesign : siteInImplementation(e);
         if (site != null) {
             // A test's result has one of two texts. It is "NullPointerException" if an ordinary step has thrown, but
-            // "aborted by NullPointerException" if the check for deadlocks has. Both must lead to the site.
+            // "aborted by NullPointerException" if the progress check has. Both must lead to the site.
             LAST_SITES.put(ExceptionText.stableText(e), site);
             LAST_SITES.put(ExceptionText.ABORTED_BY + ExceptionText.stableText(e), site);
         }

@@ -11,8 +11,8 @@ public interface BatchWorkers {
     int batchesAtOnce();
 
     /**
-     * Returns the results in the order of the batches, at least up to the first that ends with a failure. A result is
-     * computed or thrown only when it is asked for, since an earlier batch may end the search.
+     * Returns the results in the order of the batches, at least up to the first that ends with a failure. What a batch
+     * throws reaches the caller only when its result is asked for, since an earlier batch may end the search.
      *
      * @param wanted the failures that end a batch
      * @throws UncheckedIOException if a cluster fails

@@ -6,7 +6,8 @@ import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.preset.Preset;
 
 /**
- * Chooses the CPU model of a random run among those that the design supports.
+ * Chooses the CPU model of a random run: the break-before-make level of one of the design's CPUs, with or without a
+ * hardware-managed dirty bit.
  *
  * @param varies whether runs may use another CPU model than their preset names
  */

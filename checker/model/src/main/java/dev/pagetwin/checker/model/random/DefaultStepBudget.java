@@ -11,7 +11,7 @@ import java.util.List;
  * implementation under test). {@link RunSchedule} uses this class.
  */
 final class DefaultStepBudget {
-    /** The default budget is this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
+    /** Arch hooks in Java get this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
     private static final long STEPS_PER_PRESET = 1_100;
 
     private static final long MIN_STEPS = 120_000;

@@ -7,7 +7,8 @@ import java.time.Duration;
  * The budget of a random search. A step limit gives reproducible results; a time limit does not.
  *
  * @param steps the maximum number of steps
- * @param deadlineNanos the {@link System#nanoTime} after which no run starts, or {@link Long#MAX_VALUE} for no limit
+ * @param deadlineNanos the {@link System#nanoTime} at which time is up, or {@link Long#MAX_VALUE} for no limit. Work
+ *     that has begun, such as a round of batches, is still finished
  * @param stop the cancellation signal
  */
 public record Limit(long steps, long deadlineNanos, Stop stop) {

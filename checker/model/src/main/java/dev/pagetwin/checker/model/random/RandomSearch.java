@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * test) take these steps in lockstep. Each run has a <em>preset</em>: a machine size with a set of allowed operations.
  *
  * <p>The search first replays the counterexamples of the seeded (deliberately planted) bugs. It then hands the
- * remaining runs to threads or cluster workers in batches. The outcome does not depend on the number or speed of the
- * workers: results are counted in the order of the runs, and batches run in parallel only if the step budget is sure to
- * cover them all.
+ * remaining runs to threads or cluster workers in batches. With a step limit, the outcome does not depend on the number
+ * or speed of the workers: results are counted in the order of the runs, and batches run in parallel only if the step
+ * budget is sure to cover them all.
  *
  * <p>The caller may pass a predicate that says which failures are <em>wanted</em>. A wanted failure ends the search.
  * Any other failure goes to a {@linkplain #setUnwantedFailureListener listener}, and the search continues.
@@ -95,11 +95,11 @@ public final class RandomSearch {
 
     /**
      * Returns the first run with a wanted failure, or null at the limit. Call again to continue. Replays of seeded
-     * bugs count neither towards the limit nor towards the coverage.
+     * bugs count neither towards the step limit nor towards the coverage.
      *
      * @param wanted may be called by any thread
      * @throws BadInput if the design throws while it boots
-     * @throws Unsupported if a failure does not repeat
+     * @throws Unsupported if the failure of a user's design does not repeat
      */
     public @Nullable FailingRun run(long seed, Limit limit, Progress progress, Predicate<FailingRun> wanted) {
         FailingRun failedReplay = replaySeededBugs(seed, limit, progress, wanted);

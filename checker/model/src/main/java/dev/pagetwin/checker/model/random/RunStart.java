@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * A starting point for the runs of a random search: a machine, and the steps with which a run begins there. Random
- * steps follow. Many runs of a {@link RunSchedule} share one start. Thread-safe.
+ * A starting point for the runs of a random search: a machine, and perhaps prepared steps, which a run replays or
+ * combines with random ones. Many runs of a {@link RunSchedule} share one start. Thread-safe.
  */
 final class RunStart {
     /** The size of the machine, and the operations that a run may use. */

@@ -10,9 +10,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * Tells a {@link RunSchedule} which runs of a random search are stress runs, and which machine each gets. A stress run
  * is a long run on a machine of realistic size. Most other runs are short, and use small machines.
  *
- * <p>A <em>lap</em> has one stress run for each large machine that the <em>design</em> (the implementation under test)
- * supports. The stress runs of the first lap come early and close together, so that even a short search tests every
- * size. Thread-safe.
+ * <p>A <em>lap</em> has its own list of large machines, which suit the <em>design</em> (the implementation under test).
+ * The stress runs of the first lap come early and close together, so that even a short search tests every size.
+ * Thread-safe.
  */
 final class StressLaps {
     /** The stress runs of the first lap are spread evenly among this many runs of the search. */

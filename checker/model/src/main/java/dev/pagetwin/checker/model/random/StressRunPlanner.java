@@ -9,8 +9,8 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 
 /**
- * Plans the {@link StressRun}s of a random search, which are long runs on machines of realistic size. They go through
- * the list of these machines again and again. One pass through the list is a <em>lap</em>.
+ * Plans the {@link StressRun}s of a random search, which are long runs on machines of realistic size. They come in
+ * <em>laps</em>. Each lap is one pass through its own list of machines.
  *
  * @param design the implementation under test
  * @param compare how strictly the design is compared with the specification

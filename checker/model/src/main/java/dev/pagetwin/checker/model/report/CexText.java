@@ -48,7 +48,7 @@ public final class CexText {
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours colours) {
         CexText text = new CexText(cex, colours);
         text.addInErrorColour(FailureSentence.of(cex));
-        // An untitled file has a generated title and description, which only repeat its steps.
+        // An untitled file has a generated title and description, which add nothing to the sentence above.
         if (!cex.isUntitled()) {
             text.addHeading(cex.title());
             cex.description().forEach(text::addIndented);

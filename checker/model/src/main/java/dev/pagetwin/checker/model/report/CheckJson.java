@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param counterexamples the results of replaying the stored failing runs, with which a check begins
  * @param neverReached the operations and properties that the check should have reached and did not
  * @param divergence the failure, or null if there is none
- * @param timing the measured times, which are the only part that varies between two runs with the same seed
+ * @param timing the measured times, which are the only part that varies between two runs with the same seed and steps
  */
 public record CheckJson(
         String command,

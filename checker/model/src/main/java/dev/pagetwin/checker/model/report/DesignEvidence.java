@@ -40,7 +40,7 @@ final class DesignEvidence {
     /** The names of the services that write page flags. */
     private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
 
-    /** The most field writes that are listed. The steps further down in the report list all writes. */
+    /** The most field writes that are listed. The steps further down in the report list more. */
     private static final int FIELD_WRITES_SHOWN = 3;
 
     /**
@@ -144,7 +144,10 @@ final class DesignEvidence {
                 .map(service -> "the call that breaks " + monitor.name() + ": " + sourceLineAndName(service));
     }
 
-    /** The last write to a page or PTE that differs from the specification. If several do, the first with a write. */
+    /**
+     * The last write, in the failing step or later, to a page or PTE that differs from the specification. If several
+     * differ, takes the first that has such a write.
+     */
     private Optional<String> findWriteToWrongPageOrPte() {
         for (Difference difference : failure.differences()) {
             Optional<String> write = findLastWriteTo(difference.place());

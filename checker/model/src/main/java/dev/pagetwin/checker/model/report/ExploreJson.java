@@ -66,7 +66,7 @@ record ExploreJson(
      *
      * @param busyStates the states with calls in progress, which test that the calls can finish
      * @param idleStates the states without calls in progress, which test that all memory can be freed
-     * @param searched the states that needed a search of their own, because no quick proof applied to them
+     * @param searched the states that got a search of their own, instead of a quick proof
      * @param undecided the states in which that search gave up
      */
     record ProgressJson(boolean proven, long busyStates, long idleStates, long searched, long undecided) {}
@@ -82,7 +82,7 @@ record ExploreJson(
      * @param stuck the number of states in which no operation changes anything
      * @param otherDisagreements the number of failures that were ignored, because the search was for a different kind
      * @param collisionOdds the probability that a hash collision has hidden a state
-     * @param limit the limit that has ended the search early, or null
+     * @param limit why the search has stopped early; null if it has not, or has only reached the depth limit
      * @param taken how often each operation ran
      * @param actions counts for each combination of an operation and its arguments
      */

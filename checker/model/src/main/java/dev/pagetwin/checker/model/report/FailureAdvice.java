@@ -38,7 +38,7 @@ public final class FailureAdvice {
      */
     public static List<String> nextStepLines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
-        // If a design is not built in, and no arguments are known to load it, no replay command can be given.
+        // A replay command needs arguments that load the design, unless the design is built in or a seeded bug.
         if (!ReplayCommands.loadArguments(design).isEmpty()) {
             lines.add(replayLine(cex, design, file));
             // LockstepContract is a base class for tests, which replays the files in src/test/counterexamples.
@@ -104,7 +104,7 @@ public final class FailureAdvice {
 
     /**
      * For a bug in a built-in design, names the file that specifies the failing step, and the files of the design's
-     * architecture-specific code.
+     * architecture-specific code. Empty for a seeded bug.
      */
     public static List<String> relatedFiles(Counterexample cex, Design design) {
         if (isSeededBug(cex) || !Designs.isBuiltIn(design)) {

@@ -233,7 +233,7 @@ public final class HookText {
             return isFailingStep || involvesUsersDesign(hook);
         }
 
-        /** The checker compares every PTE after each step. So a PTE can be wrong only if this step's states differ. */
+        /** Whether this is the failing step, and the checker has found differences in it. */
         private boolean mayHaveWrongPte() {
             return isFailingStep && failure != null && !failure.differences().isEmpty();
         }

@@ -65,7 +65,7 @@ public final class ObjectTimelines {
         return Descriptions.ofBothSides(snapshot, ObjectDescriptions::describeCounters);
     }
 
-    /** The tags that the implementation has saved for each swap slot. The specification has no such buffers. */
+    /** The tags that the implementation has saved for each swap slot. They are shown, but not compared. */
     private static Descriptions savedTags(StepSnapshot snapshot) {
         Descriptions buffers = new Descriptions();
         List<String> savedTags = snapshot.implOnly().savedTags();

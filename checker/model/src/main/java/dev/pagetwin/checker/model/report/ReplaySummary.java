@@ -10,10 +10,10 @@ import java.util.Map;
  *
  * @param filesReplayed the number of files that were replayed
  * @param filesAsExpected the number of those that gave the expected result
- * @param unexpectedResults a line for each of the others
- * @param caughtByBugId for each seeded bug, whether a file has reproduced it
+ * @param unexpectedResults a line for each of the others, except for the replays that the random search has run
+ * @param caughtByBugId for each seeded bug, whether a file has reproduced it; empty if {@code ranOnChosenDesign}
  * @param ranOnChosenDesign true if the steps ran on the design under test, which must pass them; false if each file ran
- *     on its own seeded bug, which must fail
+ *     on the design that it names, where it must fail if it names a seeded bug, and otherwise pass
  * @param skippedByReason the number of skipped files, by reason
  */
 public record ReplaySummary(

@@ -63,7 +63,7 @@ public record ReportFocus(List<String> suspectSymbols, List<Integer> steps) {
 
     /**
      * Selects what to show of a failure. The suspects are the objects in which specification and implementation differ.
-     * A short run is shown whole.
+     * Only the first {@value #MAX_SUSPECTS} suspects are kept. A short run is shown whole.
      *
      * <p>In a long run, the objects that the last step touches are suspects too. The report shows the last few steps of
      * the run, and for each suspect the last few steps that touch it.

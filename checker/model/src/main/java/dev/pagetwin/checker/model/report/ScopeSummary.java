@@ -20,8 +20,8 @@ import java.util.Map;
  * not tested  Linux itself, only a model of its mm code
  * </pre>
  *
- * <p>The whole output of a passing run is limited to {@link #MAX_LINES} lines. Items that do not fit are replaced by
- * one line that says how many there are.
+ * <p>By default, the output of a passing run is limited to {@link #MAX_LINES} lines. Items that do not fit are replaced
+ * by one line that says how many there are.
  */
 public final class ScopeSummary {
     /** The most lines that a PASS prints, with its verdict. */

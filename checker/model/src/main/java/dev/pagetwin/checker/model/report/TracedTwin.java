@@ -168,8 +168,8 @@ final class TracedTwin {
     }
 
     /**
-     * For any other design: notes each time that hardware makes a PTE young or dirty. A report lists these updates like
-     * hook calls.
+     * For any other design: notes each time that a racing access of another CPU makes a PTE young or dirty. A report
+     * lists these updates like hook calls.
      */
     private static final class HardwareUpdateLog implements StepLog, StepListener {
         private final List<TracedCall> updates = new ArrayList<>();

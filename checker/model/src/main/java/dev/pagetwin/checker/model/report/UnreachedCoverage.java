@@ -109,8 +109,8 @@ public record UnreachedCoverage(List<PresetRow> presets, Coverage coverage, bool
     }
 
     /**
-     * Whether an operation has run at least once, with success ({@code taken}) or with an error ({@code failed}). An
-     * attempt that the specification has rejected as impossible does not count.
+     * Whether an operation has run at least once, with success ({@code completed}) or with an error ({@code failed}).
+     * An attempt that the specification has rejected as impossible does not count.
      */
     private boolean hasRun(String operation) {
         Coverage.Counts counts = coverage.operations().getOrDefault(operation, new Coverage.Counts());

@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs an operation of the specification on the implementation, by calling the matching method of its kernel. There is
- * one binding for each kind of operation, that is, for each class that implements {@link Op}.
+ * one binding for each kind of {@link Op}, except the bulk steps, which {@link BulkCalls} runs.
  *
  * <p>The method is found by name, through a field of {@link Kernel}: the operation {@code Reclaim.Unmap} is bound to
  * {@code kernel.reclaim.unmap}, and {@code Mmap} to {@code kernel.mmap.mmap}. For speed, {@code BindingCompiler}

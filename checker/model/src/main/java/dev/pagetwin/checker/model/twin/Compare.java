@@ -11,7 +11,7 @@ public enum Compare {
      * the design, the specification follows that choice.
      */
     REFINEMENT,
-    /** Only the results of steps, also those of the kernel's internal steps. Used for seeded bugs. */
+    /** Only the results of steps, also those of the kernel's internal steps. Used for some seeded bugs. */
     RESULTS,
     /**
      * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. Used to replay a counterexample

@@ -139,8 +139,8 @@ public interface Design {
     }
 
     /**
-     * Bugs that were found by inspecting the design's class, without running it. If there are any, and the searches
-     * reproduce no failure, the verdict is INCONCLUSIVE.
+     * Bugs that were found by inspecting the design's class, without running it. If there are any, and a search of all
+     * presets finds no failure, the verdict is INCONCLUSIVE.
      */
     default List<String> knownBugs() {
         return List.of();

@@ -22,7 +22,7 @@ import org.apiguardian.api.API;
  * @param step the failing step, from 1
  * @param differences the fields in which the two sides differ, in a fixed order. If the implementation has thrown, the
  *     first entry describes the exception instead
- * @param broken the names of the violated rules: invariants, and rules about the order of PTE writes and TLB flushes
+ * @param broken the names of the violated rules, such as invariants, monitors and liveness properties
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Divergence(FailureClass failure, int step, List<Difference> differences, List<String> broken) {

@@ -44,7 +44,8 @@ final class FailureReplay {
         Divergence failure = twin.divergence();
         if (failure == null) {
             // Only a probe has failed, and a probe records no details.
-            Difference wrongResult = Difference.of(StatePath.RESULT, /* spec= */ "rejected", /* impl= */ "another", /* implSymbols= */ Set.of());
+            Difference wrongResult = Difference.of(
+                    StatePath.RESULT, /* spec= */ "rejected", /* impl= */ "another", /* implSymbols= */ Set.of());
             failure = Divergence.of(steps.size(), List.of(wrongResult), /* broken= */ List.of());
         }
         return UnshrunkFailure.notRepeated(design, twin.machine().bounds(), twin.comparison(), steps, failure);

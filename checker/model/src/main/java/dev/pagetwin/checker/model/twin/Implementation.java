@@ -315,8 +315,8 @@ public final class Implementation {
     }
 
     /**
-     * Whether another CPU's access has really happened during the last step. For example, this is false if the access
-     * was planned before the second write to a PTE, but the step wrote that PTE only once.
+     * Whether another CPU's access has really happened during the last step that had such a race. For example, this is
+     * false if the access was planned before the second write to a PTE, but the step wrote that PTE only once.
      */
     public boolean raceOverlapped() {
         return stepRunner.raceOverlapped();

@@ -167,8 +167,8 @@ public final class LiveRun {
     }
 
     /**
-     * Compares the whole states only in every {@code steps}-th step. The other steps check only their result, their
-     * hardware events (such as PTE writes and TLB flushes) and the tags of the pages that they map.
+     * Compares the whole states in every {@code steps}-th step. Most other steps check only their result, their
+     * hardware events (such as PTE writes and TLB flushes), the tags of pages and the use of tag storage.
      */
     public LiveRun compareEvery(int steps) {
         return comparingAt(number -> number % steps == 0);
@@ -282,7 +282,8 @@ public final class LiveRun {
     }
 
     /**
-     * Compares the whole states, and checks every invariant. Does nothing before the first step, or after a failure.
+     * Compares the whole states, and checks every state invariant. Checks nothing before the first step, after a
+     * failure, or with {@link Compare#RESULTS}.
      */
     public void checkState() {
         if (!hasFailed() && !ops.isEmpty()) {
@@ -362,8 +363,8 @@ public final class LiveRun {
      * Replays a failed run on a new kernel, with more checks, to find the first step that is wrong.
      *
      * @return the replay, which has a divergence
-     * @throws Unsupported if a user's design does not fail again
-     * @throws UnshrunkFailure if a built-in design does not fail again. The failure is then reported with all its steps
+     * @throws Unsupported if a user's Java class does not fail again
+     * @throws UnshrunkFailure if any other design does not fail again. The failure is then reported with all its steps
      */
     public Run replayFailure(Design design) {
         return new FailureReplay(twin, opsAndProbes, probeFailed).replayOn(design);

@@ -47,8 +47,9 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
     }
 
     /**
-     * Checks only the result, the hardware events, the use of tag storage, and the tags of the pages that the step
-     * maps. The rest of the state is not checked, so the caller must run a full check later.
+     * Checks only the result, the hardware events, the use of tag storage, and the tags of allocated pages. If the
+     * design may make choices, it checks the tags only of the pages that the step maps. The rest of the state is not
+     * checked, so the caller must run a full check later.
      */
     JudgedStep stepWithoutStateComparison(Op op, Machine before, int number) {
         if (needsFullChecker(op, before)) {

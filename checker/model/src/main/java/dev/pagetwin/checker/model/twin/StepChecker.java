@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the comparison is:
  *
  * <ul>
- *   <li>{@code STATE}: any difference fails, so the design has no choices.
+ *   <li>{@code STATE}: any difference fails, except those that {@link Implementation} hides as tolerated.
  *   <li>{@code REFINEMENT}: the design may make legal choices, and only other differences fail.
  *   <li>{@code PROGRESS}: like {@code REFINEMENT}, and all calls must still be able to finish.
  *   <li>{@code RESULTS}: only what the steps return is compared.
@@ -128,7 +128,7 @@ public final class StepChecker {
                 : judgeWithoutChoices(op, before, allowed, implResult, events, number);
     }
 
-    /** The step fails if it breaks a rule, or if the two sides differ in anything that a program could see. */
+    /** The step fails if it breaks a rule, or if the two sides differ by more than the tolerated differences. */
     private JudgedStep judgeWithoutChoices(
             @Nullable Op op,
             Machine before,
@@ -248,7 +248,8 @@ public final class StepChecker {
 
     /**
      * Runs and judges a step for {@link Compare#STATE}. This adds two checks: the state must not have changed since the
-     * previous step, and a rejected step must not change even the kernel's internal state.
+     * previous step, and a rejected step must not change even the kernel's internal state. The second check needs a
+     * small machine, and a kernel that can take snapshots.
      */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = changesSincePreviousStep(before);

@@ -27,7 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The part of the implementation that manages memory tags is a {@link Design}, which may be a user's code. A design
  * has some freedom: for example, it may restore a page's tags earlier than the specification does. That is no failure.
- * The specification copies the restored tags into its own state, and both sides go on from there.
+ * Unless the comparison is strict, the specification copies the restored tags into its own state, and both sides go on
+ * from there.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
@@ -93,7 +94,7 @@ public final class Twin {
     }
 
     /**
-     * Boots a design. A hang, or a crash in pagetwin's own implementation, becomes an {@link UnshrunkFailure}, because
+     * Boots a design. A hang or crash of pagetwin's own implementation becomes an {@link UnshrunkFailure}, because
      * there are no steps to shrink. Other exceptions are left to the caller.
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
@@ -189,7 +190,7 @@ public final class Twin {
      * or null.
      *
      * @throws IllegalStateException if an earlier step diverged
-     * @throws Unsupported if the check that every call can finish has too many states to search
+     * @throws Unsupported if the design, or the check that every call can finish, meets a limit of pagetwin
      */
     public @Nullable Divergence step(Op op) {
         Op toRun = recordStep(op);
@@ -216,7 +217,7 @@ public final class Twin {
         return divergence;
     }
 
-    /** Like {@link #step}, but compares the whole states only if nothing else would show the step's effect. */
+    /** Like {@link #step}, but skips the comparison of the whole states where cheaper checks can judge the step. */
     @Nullable
     Divergence stepWithoutStateComparison(Op op) {
         if (showsEffectOnlyInState(op)) {

@@ -58,7 +58,7 @@ public final class ModelVerdicts {
             // The test does not apply to this design.
             always(Inapplicable.class).then(SKIP, "The report names the obstacle."),
             always(UnusableFile.class).then(INCONCLUSIVE, "The other files still run, and the exit code is 2."),
-            // A counterexample file was replayed on the seeded bug that it was recorded with.
+            // A counterexample file was replayed on the design that it was recorded with, usually a seeded bug.
             when(RecordedFailure.class, "it reproduces", RecordedFailure::reproduces)
                     .then(REPRODUCED, "The checker still finds this seeded bug."),
             otherwise(RecordedFailure.class).then(FAIL, "The file is no counterexample for its bug."),

@@ -11,16 +11,16 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Plays the kernel's part in a fault on a PTE whose page still needs tag storage ({@code do_fault_on_access}), by
- * running the model's steps one after another. <em>Tag storage</em> is the memory for MTE tags. It is divided into
- * blocks, and the kernel lends a block to data pages while no tags need it. To <em>claim</em> a block is to migrate
- * those pages away and take the block back for tags.
+ * Plays the kernel's part in a fault on a PTE whose page still needs tag storage ({@code
+ * arch_do_page_fault_on_access}), by running the model's steps one after another. <em>Tag storage</em> is the memory
+ * for MTE tags. It is divided into blocks, and the kernel lends a block to data pages while no tags need it. To
+ * <em>claim</em> a block is to migrate those pages away and take the block back for tags.
  *
  * <ol>
  *   <li>If the faulting page has its tag storage, the PTE is made accessible.
  *   <li>Otherwise each block that the page needs is claimed, and then the PTE is made accessible.
  *   <li>If a block cannot be emptied, or the page's frame cannot be tagged at all, the faulting page is migrated
- *       instead.
+ *       instead, unless it is pinned.
  * </ol>
  */
 class FaultHandler {
@@ -72,7 +72,7 @@ class FaultHandler {
         }
         boolean canBeTagged = m.pagesOf(page).stream().allMatch(m::taggable);
         if (!canBeTagged) {
-            // Evacuate isolates the page for migration, and then returns EBUSY.
+            // Evacuate isolates the page for migration, and then returns EBUSY. A pinned page gives EFAULT.
             Result failure = twin.step(new Storage.Evacuate(mm, va));
             return migrateOrSignal(failure, mm, va, page);
         }

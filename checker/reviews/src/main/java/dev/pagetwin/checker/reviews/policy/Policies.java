@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The page allocation policies that reviewers proposed for the arm64 patch series "dynamic tag storage". The series
- * lets <em>tag storage</em>, the memory for MTE tags, hold data pages while no tags need it. Tag storage is divided
- * into <em>blocks</em>, and each block stores the tags of a fixed range of other frames. When a block is needed for
- * tags, the data pages in it must be migrated away. A page that lies in tag storage cannot be tagged itself.
+ * The page allocation policies that were discussed in the review of the arm64 patch series "dynamic tag storage". The
+ * series lets <em>tag storage</em>, the memory for MTE tags, hold data pages while no tags need it. Tag storage is
+ * divided into <em>blocks</em>, and each block stores the tags of a fixed range of other frames. When a block is needed
+ * for tags, the data pages in it must be migrated away. A page that lies in tag storage cannot be tagged itself.
  *
  * <p>A {@link Policy} chooses from three free lists: ordinary memory, CMA and tag storage. Some policies keep tag
  * storage on the CMA list instead of its own list. The policies also differ in when an allocation takes a frame of tag

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param untaggedAllocations allocations for other VMAs
  * @param failedUntaggedAllocations how many of the untagged allocations failed
  * @param maxFramesScanned the most free frames scanned by one allocation
- * @param maxClaimAttempts the most attempts to claim one block; 0 if no fault claimed one
+ * @param maxClaimAttempts the most attempts to claim one block; 0 if no fault has tried
  * @param storageFaults faults on PTEs waiting for tag storage
  * @param signals how many of the storage faults raised a signal
  * @param divergence the divergence from the specification, if any; it invalidates the measurements

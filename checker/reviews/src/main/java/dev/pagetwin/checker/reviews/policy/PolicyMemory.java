@@ -122,8 +122,8 @@ final class PolicyMemory {
     }
 
     /**
-     * Whether a free frame can be allocated. A frame of tag storage stays on its free list while its block holds tags,
-     * or is being emptied for tags, but it cannot be allocated then.
+     * Whether a free frame can be allocated. A frame of tag storage stays on its free list while its block is reserved
+     * or being emptied for tags, but it cannot be allocated then.
      */
     boolean isAvailable(@PfnNo int frame) {
         return !kernel.pages.unavailableForData(frame);

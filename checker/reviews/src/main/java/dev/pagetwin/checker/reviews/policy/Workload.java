@@ -34,6 +34,7 @@ public enum Workload {
         @Override
         double taggedFraction(int program, double time) {
             // The programs adopt MTE at equal intervals: the first after 1/8 of the run, the second after 2/8.
+            // The run ends before the last does.
             boolean hasAdopted = time * WorkloadSize.PROGRAMS >= program + 1;
             return hasAdopted ? 0.5 : 0;
         }

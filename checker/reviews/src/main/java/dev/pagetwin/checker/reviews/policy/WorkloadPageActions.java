@@ -59,7 +59,7 @@ final class WorkloadPageActions {
     /** How a write ends. */
     enum WriteResult {
         WRITTEN,
-        /** No frame was free, or the PTE still waits for tag storage. The process lives on. */
+        /** The policy found no frame, or the PTE still waits for tag storage. The process lives on. */
         ABANDONED,
         /** A fault could not get tag storage, and raised a signal. The caller must end the process. */
         KILLED

@@ -46,7 +46,7 @@ final class ReviewJson {
     /**
      * The whole report.
      *
-     * @param questions the answers for the series as posted
+     * @param questions the answers for the posted series, or for the variant that a question needs
      * @param proposals the answers for the fixes that were proposed in the review
      * @param others the answers for the alternatives, which should have no bug at all
      */

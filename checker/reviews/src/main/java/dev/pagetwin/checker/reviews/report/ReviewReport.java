@@ -12,10 +12,10 @@ import java.util.stream.Stream;
 /**
  * The results of a {@link Review}, with their verdict and summary. A review checks reviewers' questions about a kernel
  * patch series on a model of that series. A <em>design</em> is such a model, and a <em>preset</em> is a small machine
- * on which a design is searched. An {@link Answer} is the result of one search: it has a counterexample if a bug was
- * found, and is complete if all states were covered.
+ * on which a design is searched. An {@link Answer} is the result of one search or replay: it has a counterexample if a
+ * bug was found, and is complete if all states were covered.
  *
- * @param series the answer to each question, for the series as posted
+ * @param series the answer to each question, for the posted series or the variant that the question needs
  * @param proposals for each fix that was proposed in the review, the answer to each question
  * @param alternatives for each design that should have no bug at all, the answer for each preset
  * @param interrupted whether the review was interrupted

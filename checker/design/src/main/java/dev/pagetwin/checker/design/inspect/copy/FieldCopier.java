@@ -14,8 +14,8 @@ import java.util.List;
 
 /**
  * Saves some fields of one instance of a design as an array of longs, and loads such an array back into the same
- * fields. An exhaustive search needs this to return to earlier states, if the design has no {@code save} and
- * {@code load} of its own. {@link ExactKryo} does the serialisation. Not thread-safe.
+ * fields. An exhaustive search needs this to return to earlier states, unless the design's own {@code save} and
+ * {@code load} cover them. {@link ExactKryo} does the serialisation. Not thread-safe.
  *
  * <p>Some objects, such as static constants, must keep their identity. These {@link SharedObjects} are not copied.
  */

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * used when an exhaustive search saves and loads the state of a design (the implementation under test).
  *
  * <p>A function cannot be copied. But if it has no state, it needs no copy. So a save puts the function itself into a
- * table, and writes only its key. A load looks the key up, and therefore works only in the same process.
+ * table, and writes only its key. A load looks the key up, and fails unless this process has saved that key.
  *
  * <p>Interchangeable functions must get the same key, so that equal states give equal bytes. The key is derived from
  * the function's class and from what it captures. For example, all instances of {@code slot -> slot + offset} with an
@@ -68,7 +68,7 @@ final class StatelessFunctionSerializer extends Serializer<Object> {
         out.writeString(key);
     }
 
-    /** @throws KryoException if another process has saved the function */
+    /** @throws KryoException if only another process has saved the function */
     @Override
     public Object read(Kryo kryo, Input in, Class<?> type) {
         Object function = functionsByKey.get(in.readString());

@@ -23,7 +23,7 @@ public final class ObjectHash {
 
     /**
      * A hash of {@code start} and of all objects that are reachable from it. A reference to {@code design} is not
-     * followed. The hash does not use identity hash codes, so it is the same in every run.
+     * followed. The hash uses no identity hash codes, but does depend on the order of a hash table's entries.
      */
     public static long deep(@Nullable Object start, @Nullable Object design) {
         // An array of one element, since the lambda cannot assign a local variable.

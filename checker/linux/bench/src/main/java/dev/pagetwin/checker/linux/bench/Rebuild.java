@@ -24,7 +24,7 @@ final class Rebuild {
     public static void main(String[] arguments) throws Exception {
         KernelCache cache = KernelCache.at(Path.of(arguments[0]));
         Path tree = Path.of(arguments[1]);
-        Mirror mirror = new Mirror(null, Mirror.KEYRING, /* expired= */ false);
+        Mirror mirror = new Mirror(null, Mirror.KEYRING, /* allowExpired= */ false);
         Toolchain tools = new Setup(cache, mirror, System.err::println, activity -> {}, Stop.NEVER).toolchain();
         Series series = SeriesReader.read(tree, arguments.length > 2 ? arguments[2] : null, System.in);
         long start = System.nanoTime();

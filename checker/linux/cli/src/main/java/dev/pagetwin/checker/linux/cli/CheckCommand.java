@@ -56,7 +56,7 @@ import picocli.CommandLine.Option;
             "  pagetwin linux check --for 8h --resume ~/campaign"
         })
 final class CheckCommand extends TargetCommand {
-    /** With {@code --for}, the seed is a random number below this limit, so that it is easy to type again. */
+    /** The random seed that {@code --for} picks for a kernel is below this limit, so that it is easy to type again. */
     private static final int RANDOM_SEED_LIMIT = 1_000_000;
 
     private static final String[] OPTIONS_THAT_NEED_SOURCE = {"--features", "--preset"};
@@ -172,7 +172,7 @@ final class CheckCommand extends TargetCommand {
 
     /**
      * The seed of a search on a kernel: the value of {@code --seed} if it is given, a random seed with {@code --for},
-     * and otherwise a fixed seed.
+     * and otherwise a fixed seed. Without {@code --seed}, a resumed search ignores this and takes its saved seed.
      */
     private long kernelSeed() {
         if (seed != null) {

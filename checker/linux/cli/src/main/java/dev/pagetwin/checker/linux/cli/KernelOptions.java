@@ -117,7 +117,7 @@ final class KernelOptions {
 
     /**
      * Returns a copy of these options for each {@code --kernel}, for a run that compares kernels. The key is the
-     * kernel's name. Several {@code .deb} packages together count as one kernel.
+     * kernel's name. If all values are {@code .deb} packages, they together count as one kernel.
      *
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several kernels
      */

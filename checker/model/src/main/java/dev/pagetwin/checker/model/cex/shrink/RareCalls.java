@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
  */
 final class RareCalls {
     /**
-     * The calls and memory accesses of an ordinary program; all others are rare. {@code Stg} stores a tag. The
+     * The calls and stores of an ordinary program: see {@link #isRare}. {@code Stg} stores a tag. The
      * {@code Bulk} operations do a whole call in a single step.
      */
     private static final Set<Class<? extends Op>> COMMON = Set.of(
@@ -64,7 +64,7 @@ final class RareCalls {
         return ops.stream().filter(RareCalls::isRare).count();
     }
 
-    /** Whether a step is an uncommon action of a program. The kernel's own steps, such as reclaim, never count. */
+    /** Whether a step is an uncommon action of a program. Pure reads and the kernel's own steps never count. */
     private static boolean isRare(Op op) {
         OpKind kind = Ops.kindOf(op);
         return kind.actor() == Actor.PROGRAM && !COMMON.contains(kind.type());

@@ -137,7 +137,7 @@ final class RenumberingPasses {
 
     /**
      * Returns the ids that may replace this id. If p0 and p3 are in use, the result for p5 is p0, p1, p3: the lower
-     * ids that are in use, and the first that is not. The other unused ids would give equivalent runs.
+     * ids that are in use, and the first that is not. Other unused ids usually give equivalent runs.
      */
     private static List<Id> lowerIds(Id id, List<Id> used) {
         List<Id> lower = new ArrayList<>();

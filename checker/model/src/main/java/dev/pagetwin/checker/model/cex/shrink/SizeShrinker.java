@@ -132,7 +132,7 @@ public final class SizeShrinker {
      * Runs the {@link Minimiser} on the result of {@link #shrinkMachine}, with a fresh budget. A run that is still
      * longer than {@link #LONG_RUN} gets no budget, so the minimiser only checks that it fails.
      *
-     * @throws Unsupported if the failure does not repeat
+     * @throws Unsupported if the failure of a user's class does not repeat. Other designs throw {@code NotRepeated}
      */
     public MinimisedRun minimiseSteps() {
         Bounds bounds = best.bounds();

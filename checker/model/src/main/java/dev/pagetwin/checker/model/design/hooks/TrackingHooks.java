@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>0, 1, 2 and so on for the frame that the PTE maps, or that is being migrated;
- *   <li>-1 for an empty PTE, and for a PTE of the zero page, which no hook reports;
+ *   <li>-1 for an empty PTE, and for a PTE of the zero page;
  *   <li>-2, -3, -4 and so on for a swap entry of slot 0, 1, 2.
  * </ul>
  */

@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks that the PTE writes and TLB flushes of one kernel operation follow {@link ContpteBlocks}, the small
  * specification of contiguous PTEs, here called the <em>core</em>. This class translates each event, in order, into
  * steps of the core. The operation is <em>explained</em> if the core allows all these steps, and if the core's page
- * tables equal the kernel's after each step.
+ * tables equal the kernel's after each write. All writes to a folded block count as one.
  *
  * <p>For example, a block of 16 PTEs is <em>folded</em>: they all have {@code PTE_CONT}. To unfold it, the kernel
  * clears the 16 PTEs, flushes the TLB, and writes them again without that bit. The first 16 writes together become one

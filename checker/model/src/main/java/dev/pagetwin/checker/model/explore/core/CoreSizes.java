@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 /**
  * Defines the sizes at which {@link CoreExplorer} searches each <em>core</em>, a small specification of one subject. A
  * {@link SizedCore} consists of a start state and the core's steps, each with every combination of a few argument
- * values. Larger sizes are not searched; a separate proof by induction covers them.
+ * values. A separate proof by induction covers larger sizes.
  */
 public final class CoreSizes {
     private CoreSizes() {}

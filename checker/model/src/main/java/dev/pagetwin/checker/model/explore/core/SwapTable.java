@@ -36,7 +36,7 @@ public final class SwapTable {
             operations("reclaim.unmap").mayTake("unmap"),
             operations("reclaim.writeback").mayTake("writeback"),
             operations("reclaim.drop").mayTake("drop"),
-            // For example, if no swap entry needs the page any more, writeback frees the slot instead of writing.
+            // These may just free the slot. Writeback does that if no swap entry needs the page any more.
             operations("free-swap", "reclaim.writeback", "reclaim.drop", "cow.reuse")
                     .mayTake("freeSwap"),
             operations("readahead", "willneed").mayTake("read"),

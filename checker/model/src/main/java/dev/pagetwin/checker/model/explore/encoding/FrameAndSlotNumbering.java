@@ -70,7 +70,7 @@ final class FrameAndSlotNumbering {
         assignRestInHashOrder();
     }
 
-    /** Assigns the frames and slots that PTEs, calls in progress and the shmem file's page cache refer to. */
+    /** Assigns the frames and slots that PTEs, pins, calls in progress and the shmem file's page cache refer to. */
     private void assignUsedByProcessesAndFile() {
         for (int mm : renumbering.oldIdsInNewOrder(IdKinds.MM)) {
             assignReferencedBy(sections.sectionOfMm(mm));

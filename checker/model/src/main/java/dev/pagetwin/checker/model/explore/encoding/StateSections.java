@@ -14,7 +14,7 @@ final class StateSections {
     /** The width in bits of a tag, and of the number that stands for a page's data. */
     private static final int VALUE_BITS = 4;
 
-    /** The width of {@link HiddenState#dirtyLines}, which records the dirty CPU cache lines of a tag storage frame. */
+    /** The width of {@link HiddenState#dirtyLines}, a frame's two flags for dirty CPU cache lines. */
     private static final int DIRTY_LINES_BITS = 2;
 
     private final Bounds bounds;

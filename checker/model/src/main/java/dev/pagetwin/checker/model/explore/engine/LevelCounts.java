@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.Arrays;
 
-/** One worker's statistics for one search level. */
+/** The statistics of one search level, for one worker or summed over all. */
 final class LevelCounts {
     /** For each action, the number of states in which it was enabled. */
     final long[] statesEnablingAction;

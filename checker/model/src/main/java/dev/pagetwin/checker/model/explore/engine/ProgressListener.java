@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.explore.engine;
 
-/** Receives search progress once at the start, then after each batch of expanded states. */
+/** Receives search progress at the start, after each level and, on threads, now and then within a level. */
 @FunctionalInterface
 public interface ProgressListener {
     /** Ignores progress. */

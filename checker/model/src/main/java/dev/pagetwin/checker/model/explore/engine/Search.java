@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Search {
     /**
      * The number of hash ranges that are shared out among the threads. It affects which trace is reported if several
-     * are shortest. The search can also run on Apache Spark, which uses the same number, so that both report the same
+     * are shortest. Apache Spark uses the same number unless it is given more shards, so that both report the same
      * trace.
      */
     static final int PARTITIONS = 64;

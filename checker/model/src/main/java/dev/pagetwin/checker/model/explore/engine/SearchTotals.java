@@ -40,7 +40,7 @@ final class SearchTotals {
         return Arrays.stream(levels).sum();
     }
 
-    /** Adds one worker's statistics for a level. */
+    /** Adds the statistics of a level, summed over all workers. */
     void add(LevelCounts tally) {
         transitions += tally.transitions;
         add(statesEnablingAction, tally.statesEnablingAction);

@@ -103,7 +103,7 @@ public final class SliceWorker {
         return new Outbox(slice, sent);
     }
 
-    /** Whether the running expansion has met a violation. */
+    /** Whether the running expansion has met a state or step that violates a property. Stalls do not count. */
     boolean foundViolation() {
         return violations.hasBadStateOrStep();
     }

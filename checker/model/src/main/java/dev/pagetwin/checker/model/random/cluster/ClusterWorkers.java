@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>The batches are divided evenly into jobs. {@link Cluster#shards} says how many jobs the cluster wants.
- *   <li>A worker executes its job's batches in order, and stops at the first that fails. It sends back only the totals
+ *   <li>A worker executes its job's batches in order, and stops at the first that fails. It sends back the totals
  *       (such as the numbers of runs and steps) of the batches that passed.
  *   <li>The main process executes the failed batch again, and also the rest of that job. So a failure is found and
  *       reported just as without a cluster.

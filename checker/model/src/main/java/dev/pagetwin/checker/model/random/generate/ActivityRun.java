@@ -112,7 +112,7 @@ public final class ActivityRun {
         boolean hasLargeFolio = bounds.order() > 0;
         boolean startsUntagged = hasLargeFolio ? random.oneIn(2) : random.oneIn(8);
         run.take(activities.processActivities().mmap(firstProcess, /* mte= */ !startsUntagged));
-        // Write and tag a random subset of the mapped pages.
+        // Write to a random subset of the mapped pages, and enable tags on them.
         for (Va va : bounds.vaIds().subList(0, activities.rangePages())) {
             if (random.nextBoolean()) {
                 run.takeStepsOf(activities.processActivities().write(firstProcess, va));

@@ -25,8 +25,8 @@ import java.util.Set;
  * preemption. Random steps would hit such races only by luck.
  *
  * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted
- * activity is the <em>victim</em>. For each point between two of its steps, and for each other activity, there is one
- * <em>case</em>:
+ * activity is the <em>victim</em>. For each point between two of its steps, and for each other activity that changes
+ * the state, there is one <em>case</em>:
  *
  * <ol>
  *   <li>Take the steps from an empty machine to the start state.

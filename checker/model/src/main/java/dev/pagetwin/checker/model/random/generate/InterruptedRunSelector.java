@@ -150,7 +150,7 @@ record InterruptedRunSelector(Design design) {
     }
 
     /**
-     * Whether a victim also gets two interruptions in a row. That makes the run three times as long, so it is done only
+     * Whether a victim also gets two interruptions in a row. That makes the run much longer, so it is done only
      * for the simplest situation, and only for a design whose steps are fast.
      */
     private boolean getsTwoInterruptions(RaceSituation situation, Activity victim) {

@@ -283,8 +283,8 @@ record RaceSituation(
         }
 
         /**
-         * The properties that decide which path the generic mm code takes, such as shmem or private memory. Apart from
-         * the pairs, the tests also cover these properties for each interrupted activity. Empty if there is an
+         * The properties that decide which path the generic mm code takes, such as shmem or private memory. If a design
+         * changes that code, the tests also cover these properties for each interrupted activity. Empty if there is an
          * obstacle, because the code then gives up early on every path.
          */
         List<Object> valuesThatSelectCodePaths() {

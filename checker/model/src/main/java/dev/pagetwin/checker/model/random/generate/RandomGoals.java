@@ -225,7 +225,7 @@ final class RandomGoals extends KernelGoals {
     // ---- the kernel's choices: KernelGoals calls these methods, which answer at random
 
     /**
-     * Chooses the memory for a fault: a large folio if one fits, and else one page.
+     * Chooses the memory for a fault: usually the largest folio that fits, and else one page.
      *
      * <p>A machine with <em>dynamic tag storage</em> lends the frames for tags to untagged data, until it needs them
      * for tags. On such a machine, an untagged fault sometimes gets one of those frames.
@@ -356,8 +356,8 @@ final class RandomGoals extends KernelGoals {
         /**
          * Returns the save with the failure, or without it if it could cause a false alarm.
          *
-         * <p>Suppose that allocation 3 is to fail. The specification makes only one allocation, so its save succeeds. A
-         * correct implementation that makes three would fail. If the models must agree, that would look like a bug.
+         * <p>Suppose that allocation 3 is to fail. For one page, the specification allocates only once, and succeeds. A
+         * correct implementation that allocates three times fails. If the models must agree, that looks like a bug.
          */
         private Op inject(SavesTags save, Op.Alloc failure, Machine m) {
             Op failingSave = save.withTagalloc(failure);

@@ -14,8 +14,8 @@ import java.util.List;
 
 /**
  * A random run of a few dozen steps on a small machine. It either takes random steps from boot, or varies an
- * <em>original</em> list of steps. The original is an earlier run, or the counterexample of a bug that we planted on
- * purpose.
+ * <em>original</em> list of steps. The original is an earlier run, the counterexample of a bug that we planted on
+ * purpose, or the steps of a {@link PartialFolio}.
  */
 public final class ShortRun {
     private static final int STEPS_AFTER_ORIGINAL = 24;
@@ -121,7 +121,7 @@ public final class ShortRun {
         } else if (op instanceof Large.Fault fault) {
             Va pageOfFolio = fault.va().plus(random.nextInt(1 << fault.order()));
             run.takeStepsOf(goals.storeTagsAndData(fault.mm(), pageOfFolio));
-            // Clear the dirty and access flags, so that the hardware can set them again in a race.
+            // Perhaps clear the dirty and access flags, so that the hardware can set them again in a race.
             run.takeStepsOf(goals.perhapsMakePtesCleanAndOld(fault.mm(), fault.va()));
         }
     }

@@ -127,7 +127,7 @@ final class StressDrain {
         // The last round drains everything, to test freeing memory piece by piece. Otherwise the end of the run would
         // free it all in a single call.
         boolean drainsEverything = isLastRound || random.oneIn(3);
-        // With 100 pages, for example, one page in four is migrated.
+        // With 100 pages, for example, a block is migrated with a chance of one in four.
         int pagesPerMigration = 1 + size.pages() / MIGRATIONS_PER_DRAIN;
         for (Va va : addressesToDrain(blockPages, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {

@@ -154,7 +154,7 @@ public final class StressRun {
         }
     }
 
-    /** Takes some random steps whose arguments all lie near one address, and then finishes what they have begun. */
+    /** Takes some random steps that mostly work near one address, and then finishes what they have begun. */
     private void takeBurstNear(Va centre) {
         Neighbourhood near = Neighbourhood.around(run.machine(), centre, random);
         Generator generator = new Generator(size.preset(), near::valuesOf);

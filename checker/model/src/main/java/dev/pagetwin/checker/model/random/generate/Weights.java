@@ -79,10 +79,11 @@ public final class Weights {
     }
 
     /**
-     * Whether some value of this argument makes a step fail. There are three such arguments:
+     * Whether some value of this argument counts as an injected failure. There are three such arguments:
      *
      * <ul>
-     *   <li>A page or slot that may be null. Null means that none is free.
+     *   <li>A page or slot that may be null. Null means that none is free. The nullable destination of mremap counts
+     *       too, although null there only means "resize in place".
      *   <li>An {@code Op.Alloc}, which says which of the step's memory allocations fail.
      *   <li>The boolean {@code busy}. True means that another task holds a reference to the folio.
      * </ul>

@@ -1,2 +1,2 @@
-/** Chooses the steps of one random run from the live twin: single steps, stress runs at real sizes, and the cleanup. */
+/** Chooses the steps of one random run from the live twin: single steps, races, and stress runs at real sizes. */
 package dev.pagetwin.checker.model.random.generate;

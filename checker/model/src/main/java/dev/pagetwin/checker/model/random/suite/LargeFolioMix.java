@@ -184,7 +184,7 @@ final class LargeFolioMix {
             // If a PMD maps the folio, replace it with a migration entry.
             run.takeIfEnabled(new Pmd.Unmap(mm, first));
         } else if (preparation == Preparation.SWAP_OUT_AND_IN) {
-            // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
+            // Enable tags on one page of the folio, and perhaps make it read-only. Then split the PMD mappings in all
             // processes, swap the folio out, and swap it in again.
             cleanup.tryWholeCall(
                     new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));

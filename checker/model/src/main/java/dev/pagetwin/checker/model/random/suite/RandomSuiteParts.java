@@ -163,7 +163,7 @@ final class RandomSuiteParts {
         runs.addScriptedRuns("bulk-edges", tracking, /* count= */ 10, BulkEdges::machine, BulkEdges::run);
     }
 
-    /** Tests that each design's state can be saved and restored during a run. BulkMix takes such snapshots itself. */
+    /** Tests, for several designs, saving and restoring the state during a run. BulkMix takes snapshots itself. */
     static void snapshots(SuiteRuns runs) {
         runs.addRunsWithSnapshots(comparingFullState(Reference.MTE, EVERY_PRESET), /* count= */ 350);
         for (Design store : STORES) {

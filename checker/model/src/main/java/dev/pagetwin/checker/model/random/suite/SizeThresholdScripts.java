@@ -28,8 +28,8 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Machines and test scripts for data structures that change their representation above a certain size. All other test
- * machines lie below these sizes, and the machines here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs
+ * Machines and test scripts for data structures that change their representation above a certain size. Nearly all other
+ * test machines lie below these sizes, and those here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs
  * them. There are three cases:
  *
  * <ul>

@@ -8,7 +8,8 @@ import java.util.function.Consumer;
 /**
  * The test suite of the reference implementation, divided into parts. Each part is a list of runs, in which the
  * implementation and the specification take the same steps. {@code ReferenceSearchTest} has one test for each part. A
- * default {@code pagetwin check} runs the parts too. Mutation testing measures which faults they detect.
+ * default {@code pagetwin check} runs the parts too, except {@link #CORE_MM}, which its own random search covers.
+ * Mutation testing measures which faults the parts detect.
  *
  * <p>{@link RandomSuiteParts} and {@link ScriptedSuiteParts} list the runs of each part. A <em>design</em> is an
  * implementation under test. A <em>bulk call</em> is a whole system call on a range of pages, which the implementation

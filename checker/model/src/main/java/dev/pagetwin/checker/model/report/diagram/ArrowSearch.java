@@ -55,7 +55,7 @@ final class ArrowSearch {
 
     private final Preset preset;
 
-    /** Every step that the preset allows: each operation with each combination of arguments. */
+    /** Every step that the preset allows, except {@code stg}: each operation with each combination of arguments. */
     private final List<Op> possibleSteps;
 
     /** The implementation's state. Before each step, it is restored from the snapshot in a {@link Node}. */

@@ -44,7 +44,7 @@ public final class ArrowTraces {
 
     private ArrowTraces() {}
 
-    /** Searches each preset that is small enough for model checking, but only its first {@code states} states. */
+    /** Searches each preset of {@link Presets#exhaustible}, but only its first {@code states} states. */
     public static ArrowTraces search(int states, Progress progress) {
         ArrowTraces found = new ArrowTraces();
         List<Preset> presets = Presets.exhaustible();

@@ -127,7 +127,7 @@ public final class Projection {
         return mm.call() instanceof Call.Installing fault && fault.va().equals(va) ? fault.page() : null;
     }
 
-    /** Where the tags of an address are. Null if the address has no tags, or is neither present nor swapped. */
+    /** Where the tags of an address are. Null if it has no tags, or its PTE is neither present nor a swap entry. */
     private static @Nullable DiagramState tagsState(Machine m, Mm mm, Va va) {
         Pte pte = mm.ptes().get(va);
         Pfn page = pte instanceof Pte.Present present ? present.page() : pageAboutToBeMapped(mm, va);

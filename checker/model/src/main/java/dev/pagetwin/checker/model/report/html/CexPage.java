@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class CexPage {
     /**
      * How many differences between specification and design are listed at the top. More would push the hook calls out
-     * of view. The table that shows the state marks every difference anyway.
+     * of view. The table that shows the state marks differences too.
      */
     private static final int DIFFERENCES_SHOWN = 3;
 

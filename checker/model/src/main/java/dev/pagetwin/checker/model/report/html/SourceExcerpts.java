@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the source code that the HTML page of a run ({@link CexPage}) shows. The page first passes each of its texts
- * through {@link #splitIntoLinks}, which turns every source location, such as {@code BySlot.java:21}, into a link. Then
- * {@link #readExcerpts} returns the lines around those locations.
+ * Collects the source code that the HTML page of a run ({@link CexPage}) shows. The page first passes its hints and the
+ * places of the user's calls through {@link #splitIntoLinks}, which turns every source location, such as
+ * {@code BySlot.java:21}, into a link. Then {@link #readExcerpts} returns the lines around those locations.
  */
 final class SourceExcerpts {
     /** Matches {@code mm/Unuse.java:21}. Group 1 is the file, with any directories. Group 2 is the optional line. */

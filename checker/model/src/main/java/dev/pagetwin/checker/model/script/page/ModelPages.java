@@ -14,7 +14,7 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one virtual page in the specification's state ({@link Machine}) as an {@link PageSummary}: the kind of its
+ * Describes one virtual page in the specification's state ({@link Machine}) as a {@link PageSummary}: the kind of its
  * PTE and folio, with their flags and counts. The description is printed when a user runs hand-written steps, or is
  * compared with the same page in a running kernel.
  */

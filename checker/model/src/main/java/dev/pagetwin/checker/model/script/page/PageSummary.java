@@ -33,7 +33,7 @@ public record PageSummary(Entry pte, Backing folio, Set<Flag> flags, int mapcoun
         MIGRATION_ENTRY,
         PROT_NONE,
         READ_ONLY,
-        /** {@code pte_write}: a store needs no fault, whether or not the PTE is dirty. */
+        /** {@code pte_write}: software allows stores, whether or not the PTE is dirty. */
         WRITABLE;
 
         /** The entry of a present PTE with these permissions. */

@@ -120,8 +120,8 @@ final class InferredBounds {
     }
 
     /**
-     * Adds one more tag value, which no step uses. At boot, every frame is filled with the highest tag value. If a step
-     * stored that same value, nobody could tell the stored tag from a tag that is left over from boot.
+     * Adds a tag value that no step uses, unless there are 16 already. At boot, every frame is filled with the highest
+     * tag value. If a step stored that same value, nobody could tell the stored tag from one left over from boot.
      */
     private void addSpareTag() {
         if (sizeOrOne(MachineSize.TAGS) < LARGEST.tags()) {

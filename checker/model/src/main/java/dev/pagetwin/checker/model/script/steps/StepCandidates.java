@@ -44,7 +44,7 @@ public final class StepCandidates {
 
     private final ArgumentCombinations combinations;
 
-    /** An access by another CPU that races with the step, if the line has a {@code race=} argument; otherwise null. */
+    /** What another CPU does during the step, if the line has a {@code race=} argument; otherwise null. */
     private final @Nullable Race race;
 
     private StepCandidates(OpKind kind, List<List<@Nullable Object>> valuesByArgument, @Nullable Race race) {

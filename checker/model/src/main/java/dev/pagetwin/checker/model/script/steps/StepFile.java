@@ -30,7 +30,7 @@ import java.util.Map;
  *   <li>{@code #} starts a comment.
  * </ul>
  *
- * <p>A counterexample file without its header is a valid step file.
+ * <p>To make a step file from a counterexample, delete its header except the {@code bounds} and {@code profile} lines.
  */
 public final class StepFile {
     public static final String EXTENSION = ".steps";

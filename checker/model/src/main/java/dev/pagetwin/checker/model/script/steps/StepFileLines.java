@@ -57,7 +57,7 @@ final class StepFileLines {
     }
 
     /**
-     * Whether any line is a step. Every line that is not a setting, such as {@code bounds pages=4}, counts as a step.
+     * Whether any line is a step. Every line counts as a step, except a setting such as {@code bounds pages=4}.
      */
     private static boolean hasStep(List<Line> lines) {
         return !lines.stream().allMatch(StepFileLines::isSetting);

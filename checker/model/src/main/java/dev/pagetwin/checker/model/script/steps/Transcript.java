@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Prints the run of a step file (a file of hand-written steps) for its author. Each step is printed with all its
- * arguments and its result. Below a step, comments show the new state of each page that the step has changed. The text
- * is itself a valid step file.
+ * Prints the run of a step file (a file of hand-written steps) for its author. Each step is printed with its result and
+ * its arguments, including those that were chosen for it. Below a step, comments show the new state of each page that
+ * the step has changed. The text is itself a valid step file.
  */
 public final class Transcript {
     /**

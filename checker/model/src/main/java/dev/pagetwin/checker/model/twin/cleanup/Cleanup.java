@@ -195,7 +195,7 @@ public final class Cleanup {
 
     // ---- smaller parts of the cleanup, which long random tests also use in the middle of a run
 
-    /** Begins a call if the specification accepts its first step, and finishes all calls. Returns whether it began. */
+    /** Takes the first step of a call if it is enabled, and finishes all calls. Returns whether that step succeeded. */
     public boolean tryWholeCall(Op first) {
         return calls.runToEnd(first);
     }

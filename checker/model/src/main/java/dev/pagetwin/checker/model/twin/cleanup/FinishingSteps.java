@@ -103,8 +103,8 @@ final class FinishingSteps {
     }
 
     /**
-     * The steps that continue a call of the process, and need no frame or slot. They are derived from the list of all
-     * operations, so that a new operation needs no entry here.
+     * The steps that continue a call of the process without giving it up, and need no address, frame or slot. They are
+     * derived from the list of all operations, so that a new operation needs no entry here.
      */
     private static Op[] listSimpleCallSteps(MmId mm) {
         List<Op> givingUp = List.of(waysToGiveUp(mm));
@@ -159,12 +159,12 @@ final class FinishingSteps {
     /** The next step towards unlocking a folio, or null. */
     static @Nullable Op nextStepOfFolio(StepChooser chooser, Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
-            // The folio is not migrating, so reclaim has it. End the writeback, or put the folio back on the LRU.
+            // End the writeback, or undo the isolation by reclaim. Other locks end with their migration or collapse.
             return chooser.firstPossible(
                     m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).hasPendingDestination()) {
-            // The folio has been copied, but the copy has not replaced it yet. Replace it, or else undo the migration.
+            // A destination is allocated, but has not replaced the folio yet. Replace it, or else undo the migration.
             // "busy" would simulate another task that holds a transient reference to the page.
             Op replace = new Migrate.Move(head, /* busy= */ false);
             boolean wouldSucceed = replace.apply(m).result().equals(Result.OK); // apply() does not change m

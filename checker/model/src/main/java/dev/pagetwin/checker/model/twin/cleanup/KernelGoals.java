@@ -30,8 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * calls". The {@link Cleanup} and the random tests use it.
  *
  * <p>Each task is a {@link Goal}, a function from the specification's state {@code m} to the next step, or to null once
- * it is done. A goal does not follow a fixed script. It lists the steps that could help, and takes the first that is
- * possible in {@code m}. So a goal works from any state, on a machine of any size.
+ * it is done. Most goals follow no fixed script. They list the steps that could help, and take the first that is
+ * possible in {@code m}. So they work from any state, on a machine of any size.
  *
  * <p>An expression such as {@code new SwapIn.Lookup(mm, va)} only describes a step, and runs nothing. The inherited
  * {@code firstPossible} picks among such steps, and {@code withFreeFrames} finds free frames for a step. Both return
@@ -67,7 +67,7 @@ public class KernelGoals extends StepChooser {
         return List.of(0);
     }
 
-    /** The step that populates an anonymous address, or null if no frame is free. */
+    /** The step that populates an anonymous address, or null if that is not possible, as when no frame is free. */
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         return withFreeFrames(m, ORDER_0, page -> new Fault(mm, va, write, page));
     }

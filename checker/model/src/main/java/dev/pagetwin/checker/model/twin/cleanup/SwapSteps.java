@@ -38,8 +38,8 @@ final class SwapSteps {
 
     /**
      * The next step of swapping a folio out, or null. The swap-out begins by isolating the folio, which locks it. The
-     * model records who holds a folio's lock: {@code PAGEOUT} for the swap-out of a shmem folio, and {@code RECLAIM}
-     * for that of an anonymous folio.
+     * model records who holds a folio's lock: {@code PAGEOUT} until a shmem folio has moved to the swap cache, and
+     * {@code RECLAIM} for any folio in the swap cache.
      */
     static @Nullable Op nextStepOfSwapOut(StepChooser chooser, Machine m, Pfn head) {
         Folio folio = m.folio(head);

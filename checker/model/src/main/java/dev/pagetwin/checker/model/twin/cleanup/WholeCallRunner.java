@@ -20,7 +20,7 @@ final class WholeCallRunner {
         this.goals = goals;
     }
 
-    /** Begins a call if the specification accepts its first step, and finishes all calls. Returns whether it began. */
+    /** Takes the first step of a call if it is enabled, and finishes all calls. Returns whether that step succeeded. */
     boolean runToEnd(Op first) {
         boolean began = run.takeIfEnabled(first);
         finishAll();

@@ -1,2 +1,2 @@
-/** The cleanup of every run, and the goals by which it finishes calls and brings pages back. */
+/** The cleanup at the end of a run, and the goals by which it finishes calls and brings pages back. */
 package dev.pagetwin.checker.model.twin.cleanup;

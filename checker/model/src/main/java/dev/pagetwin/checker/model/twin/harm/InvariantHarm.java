@@ -14,8 +14,9 @@ import java.util.Set;
 /**
  * Puts the violation of an invariant into words for the report.
  *
- * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. Each invariant has a
- * template for its sentence, and {@link HarmTemplates} puts the ids in place of <code>{0}</code> and <code>{1}</code>.
+ * <p>The {@link Place} of a violation is a list of ids, such as the process A and the address v0. An invariant with a
+ * visible harm has a template for its sentence, and {@link HarmTemplates} puts the ids in place of <code>{0}</code> and
+ * <code>{1}</code>.
  */
 final class InvariantHarm {
     /**

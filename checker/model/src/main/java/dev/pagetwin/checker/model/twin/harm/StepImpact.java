@@ -15,7 +15,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What one step of an {@link RunPastDivergence} has done to user space.
+ * What one step of a {@link RunPastDivergence} has done to user space.
  *
  * <p>To recognise a loss, one must know which data and tags user space has stored, and so expects to read. Only the
  * specification records that, in its <em>ghost state</em>.

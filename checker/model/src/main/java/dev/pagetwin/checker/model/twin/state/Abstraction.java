@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The abstraction function: reads the implementation's state through a {@link KernelView}, and builds the
  * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
  *
- * <p>This class only puts the parts together, and has a helper for each. Building a {@code Machine} is slow, so callers
+ * <p>Helper classes read most parts, and this class puts them together. Building a {@code Machine} is slow, so callers
  * first try {@link #matchesExactly}, which builds none.
  *
  * <p>The methods take the specification's state as {@code spec}. They copy its <em>ghost state</em>, the record of what
@@ -108,7 +108,7 @@ public final class Abstraction {
 
     /**
      * Describes each set of saved tags that the implementation keeps although nothing needs it. The list also has
-     * each block of tag storage that wrongly holds tags and ordinary data at once.
+     * each block of tag storage that it has failed to release.
      */
     public List<String> leakedTags() {
         return counters.leakedTags();

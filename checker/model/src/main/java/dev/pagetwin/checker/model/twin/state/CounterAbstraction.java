@@ -43,7 +43,7 @@ final class CounterAbstraction {
                 List.copyOf(leakedTags));
     }
 
-    /** Describes each leak: tags that were saved at a swap-out, and are still kept although no page needs them. */
+    /** Describes each leak, such as saved tags that no page needs any more. */
     List<String> leakedTags() {
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);

@@ -17,8 +17,8 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * this class reads them. After the step, they are checked against the <em>monitors</em>, the rules about such events.
  *
  * <p>For speed, an event is stored as a few numbers (see {@link EventCodec}). Only {@link #decode()} turns these into
- * {@link HardwareEvent} objects. Many steps log the same numbers. So an exhaustive search uses the numbers as a cache
- * key, and decodes and checks each distinct log only once.
+ * {@link HardwareEvent} objects. Many steps log the same numbers. So an exhaustive search uses the numbers in a cache
+ * key, to avoid decoding and checking the same log again.
  *
  * <p>In a race, a second simulated CPU accesses a page or reads a PTE in the middle of the step. The events of that
  * other CPU are kept in a list of their own.

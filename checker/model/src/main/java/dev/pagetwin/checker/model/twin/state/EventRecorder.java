@@ -41,7 +41,7 @@ public abstract class EventRecorder implements HardwareListener {
 
     /**
      * What the other CPU did during the step. A search repeats a step with the other CPU's access at many different
-     * moments. Keeping these events out of {@code log} gives all those repeats the same cache key.
+     * moments. Keeping these events out of {@code log} lets many of those repeats share a cache key.
      */
     final List<HardwareEvent> raceEvents = new ArrayList<>();
 

@@ -58,8 +58,8 @@ public final class HiddenState {
 
     /**
      * Two flags for dirty cache lines. Bit 1 says that the frame's tags are dirty in the cache. Bit 0 says that the
-     * frame begins a block of tag storage, and that ordinary data in that block is dirty. Both are 0 unless the machine
-     * lends its tag storage out for data.
+     * frame begins a block of tag storage, and that ordinary data in that block is dirty. Both are 0 without dynamic
+     * tag storage.
      */
     public int dirtyLines(int frame) {
         return dirtyLines[frame];

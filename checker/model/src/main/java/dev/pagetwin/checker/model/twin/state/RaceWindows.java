@@ -24,7 +24,7 @@ import java.util.Set;
  *   <li>The other CPU reads the PTE without a lock, as GUP-fast does. That matters only if the PTE is valid.
  * </ul>
  *
- * <p>An exhaustive search takes all of {@link #racesInWrittenBlocks}, and tries each race at every moment of the step.
+ * <p>An exhaustive search picks its races from {@link #racesInWrittenBlocks}, and tries each at every moment.
  * {@code FailingRaceFinder} takes the shorter list {@link #atEachWrite}, in which the moments are already chosen.
  *
  * <p>An instance reads the current PTEs, so it is valid only until the implementation's state changes again.
@@ -97,7 +97,7 @@ public final class RaceWindows {
             Address address = new Address(mm, write.va());
             int nthWrite = writesSoFar.getOrDefault(address, 0) + 1;
             writesSoFar.put(address, nthWrite);
-            // A store sets both bits, so it is the stronger test. But only a load can change a read-only PTE.
+            // A store sets both bits, so it is the stronger test. A read-only PTE can be changed only by a load.
             if (changesPte(RacingAccess.STORE, write.oldValue())) {
                 races.add(accessBeforeWrite(RacingAccess.STORE, mm, write.va(), nthWrite));
             } else if (changesPte(RacingAccess.LOAD, write.oldValue())) {

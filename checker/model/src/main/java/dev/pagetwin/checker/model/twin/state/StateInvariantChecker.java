@@ -55,7 +55,7 @@ public final class StateInvariantChecker {
         return broken;
     }
 
-    /** Like {@link #broken}, but skips the invariants that count the holders of each page, in quadratic time. */
+    /** Like {@link #broken}, but skips the slow invariants, which count the holders of each page or slot. */
     public List<String> brokenExceptSlow(Machine m, Accounting accounting) {
         // This overwrites lastHits with the hits of fewer rules, so the cache becomes invalid.
         lastState = null;

@@ -19,7 +19,7 @@ import dev.pagetwin.spec.state.Va;
  *
  * <ul>
  *   <li>All system calls and page faults in progress (<em>calls</em>) can finish. {@link #stepsUntilIdle} guides the
- *       search for the steps that finish them. A poor estimate only slows that search, and changes no result.
+ *       search for the steps that finish them. A poor estimate slows that search, which may then reach its limit.
  *   <li>All memory is freed by <em>teardown</em>, in which every process unmaps its memory and exits. Each step of
  *       teardown must lower {@link #distanceToEndOfTeardown}.
  * </ul>
@@ -92,7 +92,7 @@ public final class RemainingWork {
 
     /**
      * Roughly the number of steps that a process's call still needs; 0 without a call. The result need not be exact.
-     * It must only be positive, and fall as the call goes on.
+     * It must be positive, and should fall as the call goes on.
      *
      * @param vas the number of virtual pages in an address space
      */

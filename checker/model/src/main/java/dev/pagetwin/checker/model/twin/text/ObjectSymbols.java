@@ -54,7 +54,7 @@ public final class ObjectSymbols {
     }
 
     /**
-     * The symbols in a text, in their order. Only for text that pagetwin has no data for: the columns of a
+     * The symbols in a text, in their order. Only for text that pagetwin has no data for, such as the columns of a
      * counterexample file, and the messages of the code under test.
      */
     public static Set<String> in(String text) {

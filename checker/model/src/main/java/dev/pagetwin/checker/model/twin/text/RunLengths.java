@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import java.util.StringJoiner;
 import java.util.function.IntFunction;
 
-/** Shortens long rows of values, such as the 4,096 tags of a page. */
+/** Shortens long rows of values, such as the tags of a page. */
 public final class RunLengths {
     /** Tags of up to this many granules are printed in full. */
     private static final int GRANULES = 16;

@@ -27,7 +27,7 @@ final class AptCommands {
     private final Consumer<String> progress;
     private boolean hasPackageLists;
 
-    /** Keeps apt's state in {@code directory}, and reports each download to {@code progress}. */
+    /** Keeps apt's state in {@code directory}, and tells {@code progress} when it fetches the package lists. */
     AptCommands(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
         this.directory = directory;
         this.suite = suite;

@@ -53,7 +53,7 @@ final class SeriesUnderTest implements OpenKernel {
     }
 
     /**
-     * Runs the user's tests on the patched kernel, and nothing else.
+     * Runs the user's tests, and no others. If there is a series, they may also run on the base, for comparison.
      *
      * @throws BadInput if the series cannot be read or built, or {@code --no-functional-change} has no patch
      * @throws Unsupported if setup is interrupted

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  * from its default.
  *
  * <p>Each program has one file, which its calls can map, read and write. The file is in shmem, unless the setting
- * {@code FILE} puts it on a disk.
+ * {@code FILE} puts it on a disk, or {@code HUGETLB} in hugetlbfs.
  *
  * <p>Some settings are judged by the program's calls alone: {@code cpus=2} is useless if no call races. For the others,
  * the program runs again, and the kernel's event counters are read after it: {@code zswap=yes} was useless if

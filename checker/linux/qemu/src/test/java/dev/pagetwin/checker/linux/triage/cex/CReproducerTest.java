@@ -7,13 +7,13 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Collectors;
 import java.util.List;
-import dev.pagetwin.checker.litmus.syscall.Violation;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,9 +80,10 @@ class CReproducerTest {
 
     private static List<Long> rejectedCounts(long found, long right) {
         Program program = Program.parse("setup pages=4; mmap len=4; inspect walk=pagemap len=4");
-        Violation.Mismatch mismatch =
-                new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, List.of(right));
-        return ReproducerCheck.ofRecordedFailure(program, program.calls().size(), mismatch).values();
+        Violation.Mismatch mismatch = new Violation.Mismatch(
+                Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, List.of(right));
+        return ReproducerCheck.ofRecordedFailure(program, program.calls().size(), mismatch)
+                .values();
     }
 
     @Test
