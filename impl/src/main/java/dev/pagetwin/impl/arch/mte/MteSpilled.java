@@ -74,6 +74,15 @@ public class MteSpilled extends MteSwapTags {
         }
     }
 
+    /**
+     * Saves only the tags. This override tells the checker not to copy the fields of this class. They must keep the
+     * values that {@link #load} computes, since it may prefetch more slots than were prefetched before.
+     */
+    @Override
+    public long[] save() {
+        return super.save();
+    }
+
     /** Loads a snapshot of the saved tags, and then prefetches them for every slot with {@code SWAP_HAS_CACHE}. */
     @Override
     public void load(long[] saved) {
