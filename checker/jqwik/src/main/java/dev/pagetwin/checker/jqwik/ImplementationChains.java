@@ -65,8 +65,7 @@ public final class ImplementationChains implements Arbitrary<ActionChain<Twin>> 
                 Tuple.of(2, refiningSpec(Mte2020Design.CACHED)),
                 Tuple.of(4, refiningSpec(AdiDesign.REPAIRED))));
         // Add the sample designs, which are written and loaded like a user's own class.
-        SuiteDesigns.CLASSES.forEach(
-                type -> designs.add(Tuple.of(1, refiningSpec(SuiteDesigns.load(type, /* parameters= */ "")))));
+        SuiteDesigns.loadAll().forEach(design -> designs.add(Tuple.of(1, refiningSpec(design))));
         return new ImplementationChains(designs);
     }
 

@@ -129,4 +129,16 @@ class FailureAdviceTest {
         Design ours = SuiteDesigns.load(MteSpilled.class, "(3)");
         assertThat(DesignField.resolve(DesignField.of(ours)).name()).isEqualTo("MteSpilled(3)");
     }
+
+    @Test
+    @Tag("slow")
+    void theFileOfEachSampleDesignReplaysWithoutOptions() {
+        for (Design sample : SuiteDesigns.loadAll()) {
+            assertThat(DesignField.resolve(DesignField.of(sample)))
+                    .as(sample.name())
+                    .isNotNull()
+                    .extracting(Design::name)
+                    .isEqualTo(sample.name());
+        }
+    }
 }

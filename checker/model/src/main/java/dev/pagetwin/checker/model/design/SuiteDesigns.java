@@ -30,6 +30,14 @@ public final class SuiteDesigns {
 
     private SuiteDesigns() {}
 
+    /** Loads each of {@link #CLASSES}, with its default parameters. */
+    public static List<Design> loadAll() {
+        // Without its parameter, MteSpilled would have the name of the built-in design mte-spilled in a counterexample.
+        return CLASSES.stream()
+                .map(hooks -> load(hooks, hooks == MteSpilled.class ? "(1)" : ""))
+                .toList();
+    }
+
     /**
      * Loads one of {@link #CLASSES}.
      *
